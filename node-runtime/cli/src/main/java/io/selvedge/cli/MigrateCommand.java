@@ -4,6 +4,7 @@ package io.selvedge.cli;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.cli.kube.KubernetesOptions;
+import io.selvedge.cli.kube.ProgressPoller;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandGroup;
 import io.selvedge.cli.support.CommandResultPrinter;
@@ -184,25 +185,23 @@ final class MigrateCommand extends CommandGroup {
 
     private void await(FabEdgeMigration fabEdge, String node, boolean back, Duration timeout)
             throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + timeout.toNanos();
-        var lastPrinted = "";
+        var poller =
+                new ProgressPoller(
+                        POLL_INTERVAL,
+                        timeout,
+                        line -> CommandResultPrinter.print(spec.commandLine().getErr(), line));
         while (true) {
             var pending = back ? fabEdge.pollRollback(node) : fabEdge.pollMigration(node);
             if (pending == null) {
                 return;
             }
-            if (System.nanoTime() - deadline > 0) {
+            if (!poller.pause("waiting for " + pending)) {
                 throw new CommandException(
                         ExitCode.FAILED,
                         ("timed out: %s is still waiting for %s; run the same"
                                         + " command again to resume")
                                 .formatted(node, pending));
             }
-            if (!pending.equals(lastPrinted)) {
-                CommandResultPrinter.print(spec.commandLine().getErr(), "waiting for " + pending);
-                lastPrinted = pending;
-            }
-            Thread.sleep(POLL_INTERVAL);
         }
     }
 

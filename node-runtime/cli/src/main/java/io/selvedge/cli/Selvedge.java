@@ -4,13 +4,13 @@ package io.selvedge.cli;
 
 import io.selvedge.cli.connectivity.ConnectivityCommand;
 import io.selvedge.cli.install.InstallCommand;
+import io.selvedge.cli.install.PodRolloutCommand;
 import io.selvedge.cli.install.UninstallCommand;
 import io.selvedge.cli.install.UpgradeCommand;
 import io.selvedge.cli.kube.KubernetesOptions;
 import io.selvedge.cli.kube.ListImagesCommand;
 import io.selvedge.cli.kube.NetToolCommand;
 import io.selvedge.cli.kube.PodBackupCommand;
-import io.selvedge.cli.kube.PodRolloutCommand;
 import io.selvedge.cli.node.ConvergenceCommand;
 import io.selvedge.cli.node.DnsLogCommand;
 import io.selvedge.cli.node.DoctorCommand;

@@ -348,18 +348,29 @@ class ClusterRouterTest {
 
     @Test
     void rolloutWaitsForTheOperatorAndReplacesAFailingAuthority() {
-        server.responses.put("GET .*/daemonsets/cloud", "{\"metadata\": {\"generation\": 5}}");
+        objects("GET .*/fabrics", "Fabric", "{'metadata': {'generation': 2}, 'status': {}}");
+        server.responses.remove(FABRICS);
+        objects(
+                "GET .*/daemonsets",
+                "DaemonSet",
+                "{'metadata': {'name': 'cloud', 'generation': 5}, 'spec': {'template': {'metadata': {'annotations': {'selvedge.io/hash': '2'}}}}}");
         var state =
-                "{\"data\": {\"observed\": \"%s\", \"state\": \"all pods are up to date\", \"notes\": \"note\"}}";
-        server.responses.put("GET .*/operator", state.formatted("1/5"));
+                "{'metadata': {'name': 'operator'}, 'data': {'observed': '%s', 'state': 'all pods are up to date', 'notes': 'note'}}";
+        objects("GET .*=operator", "ConfigMap", state.formatted("1/5"));
         assertFails("rollout 0", 1, "stalled: waiting for the operator");
-        server.responses.put("GET .*/operator", state.formatted("2/5"));
-        assertThat(run("rollout").out()).isEqualTo("all pods are up to date\n  - note\n");
-        server.responses.put(
-                PODS + ",.*=cloud",
-                list(
-                        "{'metadata': {'name': 'old', 'annotations': {'selvedge.io/hash': '1'}}, 'status': {'initContainerStatuses': [{'state': {'waiting': {'reason': 'ErrImagePull'}}}]}}"));
+        objects("GET .*=operator", "ConfigMap", state.formatted("2/5"));
+        var failing =
+                "{'metadata': {'name': 'old', 'labels': {'app.kubernetes.io/component': 'cloud'}, 'annotations': {'%s': '1'}}, 'spec': {'nodeName': 'cloud1'},"
+                        + " 'status': {'initContainerStatuses': [{'state': {'waiting': {'reason': 'ErrImagePull'}}}]}}";
+        objects("GET .*/pods", "Pod", failing.formatted("kubernetes.io/config.mirror"));
+        assertThat(run("rollout 0").out()).isEqualTo("all pods are up to date\n  - note\n");
+        objects("GET .*/pods", "Pod", failing.formatted("selvedge.io/hash"));
         assertThat(run("rollout 0").err()).contains("deleted the outdated pod old", "ErrImagePull");
+    }
+
+    private void objects(String request, String kind, String items) {
+        server.responses.put(
+                request, "{'kind': '%sList', 'items': [%s]}".formatted(kind, items).replace('\'', '"'));
     }
 
     @Test

@@ -15,6 +15,7 @@ import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.selvedge.intent.ApiKind;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.kube.model.AgentPod;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -29,6 +30,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The requests with which the installation reads and changes a cluster. All methods block. */
@@ -40,19 +42,22 @@ record InstallCluster(KubeApiClient client) {
     private static final Duration KUBELET_TIMEOUT = Duration.ofSeconds(4);
     private static final int MAX_KUBELET_REQUESTS = 32;
 
-    /** The permissions that Helm and the installation need, as verb, API group and resource. */
+    /** The permissions that an installation needs, as verb, API group, resource and namespace. */
     private static final List<String> PERMISSIONS =
             List.of(
-                    "patch//nodes",
-                    "patch//namespaces",
-                    "create//secrets",
-                    "create//pods",
-                    "create/apps/daemonsets",
-                    "patch/apiextensions.k8s.io/customresourcedefinitions",
-                    "create/rbac.authorization.k8s.io/clusterroles",
-                    "create/rbac.authorization.k8s.io/clusterrolebindings",
-                    "create/admissionregistration.k8s.io/validatingadmissionpolicies",
-                    "create/selvedge.io/fabrics");
+                    "patch//nodes/",
+                    "patch//namespaces/",
+                    "patch//configmaps/kube-system",
+                    "create//secrets/selvedge",
+                    "patch//secrets/selvedge",
+                    "create//pods/selvedge",
+                    "delete//pods/selvedge",
+                    "create/apps/daemonsets/selvedge",
+                    "patch/apiextensions.k8s.io/customresourcedefinitions/",
+                    "create/rbac.authorization.k8s.io/clusterroles/",
+                    "create/rbac.authorization.k8s.io/clusterrolebindings/",
+                    "create/admissionregistration.k8s.io/validatingadmissionpolicies/",
+                    "create/selvedge.io/fabrics/");
 
     private record ObjectKind(String apiVersion, String kindName, @Nullable String namespace)
             implements ApiKind {
@@ -121,7 +126,7 @@ record InstallCluster(KubeApiClient client) {
             for (var pod : page.path("items")) {
                 if (!ClusterFacts.hostPorts(pod.path("spec")).isEmpty()
                         || PreflightChecks.isFabEdgeConnector(pod)
-                        || pod.at("/metadata/annotations").has("kubernetes.io/config.mirror")
+                        || AgentPod.isMirror(pod)
                         || ClusterFacts.labels(pod).path("tier").asText().equals("control-plane")) {
                     objects.add(((ObjectNode) pod).put("kind", "Pod"));
                 }
@@ -143,7 +148,16 @@ record InstallCluster(KubeApiClient client) {
                         "/api/v1/nodes")) {
             objects.addAll(client.list(path));
         }
+        objects.removeIf(each -> each.path("kind").asText().equals("Pod") && AgentPod.isMirror(each));
         return new ClusterFacts("", "", "", objects);
+    }
+
+    /** Deletes the {@linkplain InstallProgress#failingOutdatedPods pods} that block an update. */
+    void deleteFailingOutdatedPods(ClusterFacts facts, Consumer<String> report) throws IOException {
+        for (var pod : InstallProgress.failingOutdatedPods(facts)) {
+            delete(NAMESPACED + "pods/" + pod);
+            report.accept("deleted the outdated pod " + pod);
+        }
     }
 
     HelmRelease readRelease() throws IOException {
@@ -161,16 +175,14 @@ record InstallCluster(KubeApiClient client) {
                     .put("verb", parts[0])
                     .put("group", parts[1])
                     .put("resource", parts[2])
-                    .put(
-                            "namespace",
-                            parts[2].matches("secrets|pods|daemonsets") ? "selvedge" : "");
+                    .put("namespace", parts[3]);
             if (!client.send(
                             "POST",
                             "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
                             review)
                     .at("/status/allowed")
                     .asBoolean()) {
-                denied.add(parts[0] + " " + parts[2]);
+                denied.add(parts[0] + " " + parts[2] + (parts[3].isEmpty() ? "" : " in " + parts[3]));
             }
         }
         return denied;

@@ -7,6 +7,7 @@ import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.model.AgentPod;
+import io.selvedge.kube.model.AgentRollingUpdate;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -26,8 +27,7 @@ record InstallProgress(
     /** Evaluates the Nodes, the Fabric, and the objects in the namespace {@code selvedge}. */
     static InstallProgress of(ClusterFacts facts) {
         var fabric = facts.fabric();
-        var operator = facts.named("ConfigMap", "operator").path("data");
-        var notes = new ArrayList<>(operator.path("notes").asText().lines().toList());
+        var notes = new ArrayList<>(operatorNotes(facts));
         var obstacles = obstacles(facts);
         var ready =
                 facts.all("Pod").stream()
@@ -59,21 +59,12 @@ record InstallProgress(
                             + ClusterFacts.summarize(excluded));
         }
         var count = "%d of %d nodes are healthy".formatted(healthy, healthy + waiting.size());
-        var generations =
-                fabric.at("/metadata/generation").asLong()
-                        + "/"
-                        + facts.named("DaemonSet", "cloud").at("/metadata/generation").asLong();
+        var rollout = rolloutState(facts);
         String step;
         if (!facts.hasFabricRun()) {
             step = "waiting for the authority to start";
-        } else if (!operator.path("observed").asText().equals(generations)) {
-            step = "waiting for the operator to observe the release";
-        } else if (!operator.path("state").asText().startsWith("all pods are up to date")) {
-            var state = operator.path("state").asText();
-            step = state.replaceFirst("; to continue without waiting, .*", "");
-            if (!step.equals(state)) {
-                notes.add("to skip that node, run 'kubectl -n selvedge delete configmap operator'");
-            }
+        } else if (!AgentRollingUpdate.isSettled(rollout)) {
+            step = rollout;
         } else if (!waiting.isEmpty() || healthy == 0) {
             step = count + "; waiting for " + ClusterFacts.summarize(waiting);
         } else if (excluded.isEmpty() && !ClusterFacts.isTrue(fabric, "Ready")) {
@@ -81,12 +72,41 @@ record InstallProgress(
         } else if (isJoining(fabric)) {
             step = "waiting to join the host cluster; " + message(fabric, "Joined");
         } else {
+            if (AgentRollingUpdate.isDeferred(rollout)) {
+                notes.addFirst(rollout);
+            }
             return new InstallProgress(true, count, List.of(), notes);
         }
         if (ClusterFacts.condition(fabric, "Accepted").path("status").asText().equals("False")) {
             obstacles.add("the Fabric is not accepted: " + message(fabric, "Accepted"));
         }
         return new InstallProgress(false, step, obstacles, notes);
+    }
+
+    /** Returns the state of the rolling update, or the reason why the operator reports none. */
+    static String rolloutState(ClusterFacts facts) {
+        for (var object : facts.all("Pod")) {
+            var pod = AgentPod.of(object);
+            if (pod.component().equals("cloud")
+                    && pod.phase() == AgentPod.Phase.WAITING
+                    && !pod.failure().isEmpty()
+                    && !PreflightChecks.isOffline(facts.named("Node", pod.node()))) {
+                return "the authority's pod is not running; %s: see 'kubectl -n selvedge logs %s'"
+                        .formatted(pod.failure(), pod.name());
+            }
+        }
+        var operator = facts.named("ConfigMap", "operator").path("data");
+        var generations =
+                facts.fabric().at("/metadata/generation").asLong()
+                        + "/"
+                        + facts.named("DaemonSet", "cloud").at("/metadata/generation").asLong();
+        return operator.path("observed").asText().equals(generations)
+                ? operator.path("state").asText()
+                : "waiting for the operator to observe the release";
+    }
+
+    static List<String> operatorNotes(ClusterFacts facts) {
+        return facts.named("ConfigMap", "operator").at("/data/notes").asText().lines().toList();
     }
 
     /** Evaluates the DaemonSet that cleans the hosts. The notes name the hosts that are offline. */

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
+import io.selvedge.cli.kube.ProgressPoller;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
@@ -272,6 +273,9 @@ final class ReleaseSession implements AutoCloseable {
                             List.of(),
                             List.of()));
         }
+        // Helm 4 does not wait until the pod of an earlier hook is gone. It would take that pod for
+        // the new hook, and then wait for a pod that no longer exists.
+        cluster.delete(InstallCluster.NAMESPACED + "pods/try-images?gracePeriodSeconds=0");
         print("running Helm with the chart " + chart.appVersion());
         helm.deploy(
                 chart,
@@ -317,10 +321,7 @@ final class ReleaseSession implements AutoCloseable {
     InstallProgress awaitHealthy() throws InterruptedException {
         return await(() -> {
             var facts = cluster.readProgress();
-            for (var pod : InstallProgress.failingOutdatedPods(facts)) {
-                printOnce("replacing the outdated pod " + pod);
-                cluster.delete(InstallCluster.NAMESPACED + "pods/" + pod);
-            }
+            cluster.deleteFailingOutdatedPods(facts, this::printOnce);
             var progress = InstallProgress.of(facts);
             if (!facts.hasFabricRun()
                     && !cluster.get(FabricKeys.RECORD_PATH).isMissingNode()
@@ -349,8 +350,7 @@ final class ReleaseSession implements AutoCloseable {
 
     /** Polls a step until it is complete. Each summary that is new restarts the timeout. */
     InstallProgress await(ProgressSource source) throws InterruptedException {
-        var steps = new HashSet<String>();
-        long lastProgress = System.nanoTime();
+        var poller = new ProgressPoller(POLL_INTERVAL, options.timeout);
         while (true) {
             InstallProgress progress;
             try {
@@ -366,13 +366,9 @@ final class ReleaseSession implements AutoCloseable {
             if (progress.isComplete()) {
                 return progress;
             }
-            // The details after a semicolon can change although nothing progresses.
-            if (steps.add(progress.summary().split(";", 2)[0])) {
-                lastProgress = System.nanoTime();
-            }
             printOnce(progress.summary());
             printObstacles(progress.obstacles());
-            if (System.nanoTime() - lastProgress > options.timeout.toNanos()) {
+            if (!poller.pauseUnlessStalled(progress.summary())) {
                 var details = new ArrayList<>(progress.obstacles());
                 details.addAll(progress.notes());
                 throw new CommandException(
@@ -386,7 +382,6 @@ final class ReleaseSession implements AutoCloseable {
                                                 .map(each -> "\n  - " + each)
                                                 .collect(Collectors.joining())));
             }
-            Thread.sleep(POLL_INTERVAL);
         }
     }
 

@@ -100,7 +100,7 @@ public final class AgentPods {
                 "of the authority on the node " + node);
     }
 
-    List<Pod> cloudPods() throws IOException {
+    private List<Pod> cloudPods() throws IOException {
         return list(",app.kubernetes.io/component%3Dcloud");
     }
 

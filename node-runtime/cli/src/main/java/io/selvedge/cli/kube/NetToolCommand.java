@@ -80,15 +80,14 @@ public final class NetToolCommand implements Callable<Integer> {
                         "the pod %s exists with another network; delete it first: %s delete pod %s"
                                 .formatted(name, kubectl, name));
             }
-            long deadline = System.nanoTime() + TIMEOUT.toNanos();
+            var poller = new ProgressPoller(POLL_INTERVAL, TIMEOUT);
             while (!new AgentPods.Pod(pod).isReady()) {
-                if (System.nanoTime() - deadline > 0) {
+                if (!poller.pause()) {
                     throw new CommandException(
                             ExitCode.FAILED,
                             "the pod %s is not ready after %d minutes; see: %s describe pod %s"
                                     .formatted(name, TIMEOUT.toMinutes(), kubectl, name));
                 }
-                Thread.sleep(POLL_INTERVAL);
                 pod = client.send("GET", path, null);
             }
             CommandResultPrinter.print(
