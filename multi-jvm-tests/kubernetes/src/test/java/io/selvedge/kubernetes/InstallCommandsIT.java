@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.cli.Selvedge;
+import io.selvedge.cli.support.ExitCode;
 import io.selvedge.join.ClusterToken;
 import io.selvedge.join.Invitation;
 import io.selvedge.lab.kubernetes.KubernetesBinaries;
@@ -14,15 +15,23 @@ import io.selvedge.model.RecordPublicKey;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
+import org.awaitility.core.TerminalFailureException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,14 +46,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class InstallCommandsIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-    /** The finalizer blocks Helm's first hook, so that the test can interrupt the installation. */
     private static final String CLUSTER =
             """
             { apiVersion: v1, kind: Namespace, metadata: { name: selvedge } }
             ---
             apiVersion: apps/v1
             kind: DaemonSet
-            metadata: { name: uninstall, namespace: selvedge, finalizers: [example.com/block] }
+            metadata: { name: uninstall, namespace: selvedge }
             spec:
               selector: { matchLabels: { app: earlier } }
               template:
@@ -102,9 +110,41 @@ class InstallCommandsIT {
         }
 
         void awaitMessage(String text) {
-            await().atMost(TIMEOUT).until(() -> exit.isDone() || err.toString().contains(text));
-            assertThat(err.toString()).contains(text);
+            awaitThat("the message '%s'".formatted(text), () -> err.toString().contains(text));
         }
+
+        /** Waits for a condition, and fails with the output if the command ends without it. */
+        void awaitThat(String description, Callable<Boolean> condition) {
+            try {
+                await().atMost(TIMEOUT)
+                        .failFast(() -> exit.isDone() && !condition.call())
+                        .until(condition);
+            } catch (ConditionTimeoutException | TerminalFailureException failed) {
+                throw new AssertionError(
+                        "expected %s, but the command printed:%n%s%s".formatted(description, err, out),
+                        failed);
+            }
+        }
+    }
+
+    /**
+     * A webhook that never responds blocks Helm's first hook, so that the test can interrupt the
+     * installation. A finalizer would not, because Helm 4 does not wait for a hook's deletion.
+     */
+    private static String blockingWebhook(int port) {
+        return """
+            apiVersion: admissionregistration.k8s.io/v1
+            kind: ValidatingWebhookConfiguration
+            metadata: { name: block }
+            webhooks:
+            - name: block.example.com
+              clientConfig: { url: "https://127.0.0.1:%d" }
+              rules: [{ apiGroups: [apps], apiVersions: [v1], operations: [CREATE], resources: [daemonsets] }]
+              admissionReviewVersions: [v1]
+              sideEffects: None
+              timeoutSeconds: 30
+            """
+                .formatted(port);
     }
 
     @ParameterizedTest
@@ -119,11 +159,29 @@ class InstallCommandsIT {
             workstation.checkInterruptedInstall();
             workstation.checkInterruptedUpgrade();
             workstation.checkUninstallAndReinstall();
+            workstation.checkPurgeAfterUninstall();
         }
     }
 
     private record Workstation(ControlPlane cluster, String helm, Path keys) {
         void checkNothingChangesBeforeTheChecksPass() throws Exception {
+            var before = state();
+            assertThat(run("upgrade", "--dry-run").expect(ExitCode.NOT_FOUND.code()).err().toString())
+                    .contains("run 'selvedge install'");
+            assertThat(install("--dry-run", "--patch-daemonsets").expect(1).err().toString())
+                    .contains("--skip-check cni", "selvedge enroll root");
+            var production =
+                    install(
+                                    "--dry-run",
+                                    "--profile=production",
+                                    "--authority-node=cloud2",
+                                    "--skip-check=cni,nodes")
+                            .expect(0);
+            assertThat(production.out().toString()).contains("authorityNode: \"cloud2\"");
+            var member = install("--dry-run", "--skip-check=cni", "--token=" + token()).expect(0);
+            assertThat(member.out() + "" + member.err())
+                    .contains("role: \"member\"", "create secret generic cluster-token")
+                    .doesNotContain(token());
             var dryRun =
                     install("--dry-run", "--skip-check=cni", "--set=cluster.zone=no").expect(0);
             assertThat(dryRun.out().toString())
@@ -145,26 +203,38 @@ class InstallCommandsIT {
                                     .toString())
                     .contains("nmae");
             assertThat(keys).doesNotExist();
+            assertThat(state()).isEqualTo(before);
             assertThat(cluster.kubectl("get", "nodes", "--show-labels"))
                     .doesNotContain("node-role");
             assertThat(cluster.kubectl("get", "crds", "-o", "name")).isEmpty();
         }
 
         void checkInterruptedInstall() throws Exception {
-            var first = install("--patch-daemonsets");
-            first.awaitMessage("running Helm");
-            killHelmAt("pending-install");
-            first.expect(1);
+            try (var webhook = ServerSocketChannel.open()) {
+                webhook.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+                webhook.configureBlocking(false);
+                cluster.apply(blockingWebhook(webhook.socket().getLocalPort()));
+                var first = install("--patch-daemonsets");
+                var request = new AtomicReference<SocketChannel>();
+                first.awaitThat(
+                        "Helm's first hook",
+                        () -> {
+                            request.set(webhook.accept());
+                            return request.get() != null;
+                        });
+                try (var _ = request.get()) {
+                    killHelmAt(first, "pending-install");
+                }
+            }
+            cluster.kubectl("delete", "validatingwebhookconfiguration/block");
             assertThat(Files.getPosixFilePermissions(keys))
                     .isEqualTo(PosixFilePermissions.fromString("rwx------"));
             assertThat(Files.getPosixFilePermissions(keys.resolve("root/root.key")))
                     .isEqualTo(PosixFilePermissions.fromString("rw-------"));
             var root = Files.readString(keys.resolve("root/root.pub"));
-            kubectl(
-                    "patch",
-                    "daemonset/uninstall",
-                    "--type=merge",
-                    "--patch={\"metadata\":{\"finalizers\":null}}");
+            var pending = state();
+            assertThat(install("--dry-run").expect(0).out().toString()).contains("beijing");
+            assertThat(state()).isEqualTo(pending);
 
             var second = install("--set=monitoring.dashboard=true,cluster.zone=north");
             second.awaitMessage("waiting for the authority");
@@ -173,10 +243,11 @@ class InstallCommandsIT {
                     .contains("root.pub")
                     .doesNotContain("root.key");
             setStatus(
+                    second,
                     "app.kubernetes.io/component=cloud",
                     "initContainerStatuses: [{ name: strongswan, state: { waiting: { reason: ErrImagePull } } }]");
             second.awaitMessage("on cloud1 cannot pull registry.example/selvedge-strongswan");
-            becomeHealthy();
+            becomeHealthy(second, "all pods are up to date");
             assertThat(second.expect(0).out().toString())
                     .contains("1 of 1 nodes are healthy", keys.toString(), "cloud2, edge1");
 
@@ -189,32 +260,35 @@ class InstallCommandsIT {
         }
 
         void checkInterruptedUpgrade() throws Exception {
+            var before = state();
+            var preview = run("upgrade", "--dry-run", "--tag=next").expect(0);
+            assertThat(preview.out().toString()).contains("tag: \"next\"", "zone: \"north\"");
+            assertThat(preview.err().toString()).contains("would apply the CRDs");
+            assertThat(install("--dry-run").expect(0).out().toString()).contains("zone: \"north\"");
+            assertThat(run("uninstall", "--dry-run").expect(0).out().toString())
+                    .contains("would remove Selvedge from");
+            assertThat(run("uninstall", "--dry-run", "--purge").expect(0).out().toString())
+                    .contains("the authority's keys");
+            assertThat(state()).isEqualTo(before);
+
             var first = run("upgrade", "--tag=broken");
-            first.awaitMessage("running Helm");
-            await().atMost(TIMEOUT)
-                    .until(() -> kubectl("get", "pods", "-o", "name").contains("try-images"));
-            killHelmAt("pending-upgrade");
-            first.expect(1);
-            kubectl("delete", "pod/try-images", "--force");
+            first.awaitThat("the hook's pod", () -> !hookPod().isEmpty());
+            killHelmAt(first, "pending-upgrade");
+            var abandoned = hookPod();
             cluster.kubectl("delete", "crd/globalservices.dns.fabedge.io");
 
             var second = run("upgrade", "--set=cluster.zone=null,cluster.region=east");
-            second.awaitMessage("running Helm");
-            await().atMost(TIMEOUT)
-                    .until(() -> {
-                        if (kubectl("get", "pods", "-o", "name").contains("try-images")) {
-                            kubectl(
-                                    "patch",
-                                    "pod/try-images",
-                                    "--subresource=status",
-                                    "--patch=status: { phase: Succeeded }");
-                            return true;
-                        }
-                        return false;
-                    });
+            second.awaitThat("a new pod", () -> !List.of("", abandoned).contains(hookPod()));
+            kubectl(
+                    "patch",
+                    "pod/try-images",
+                    "--subresource=status",
+                    "--patch=status: { phase: Succeeded }");
             second.awaitMessage("waiting for the operator");
-            becomeHealthy();
-            second.expect(0);
+            becomeHealthy(
+                    second,
+                    "rolling update paused until the offline nodes reconnect; these nodes are updated then: edge1");
+            assertThat(second.expect(0).out().toString()).contains("updated then: edge1");
             assertThat(kubectl("get", "fabric/beijing", "-o", "jsonpath={.spec}"))
                     .contains("east", "Pods")
                     .doesNotContain("broken", "north");
@@ -226,10 +300,11 @@ class InstallCommandsIT {
         void checkUninstallAndReinstall() throws Exception {
             assertThat(run("uninstall").expect(2).err().toString()).contains("--yes");
             var uninstall = run("uninstall", "--yes");
-            setStatus("job-name=clean-nodes", "phase: Succeeded");
+            setStatus(uninstall, "job-name=clean-nodes", "phase: Succeeded");
             uninstall.awaitMessage("waiting for cloud1");
             kubectl("delete", "pods", "-l", "selvedge.io/placement", "--force");
             setStatus(
+                    uninstall,
                     "app.kubernetes.io/name=selvedge-uninstall",
                     "conditions: [{ type: Ready, status: 'True' }]");
             assertThat(uninstall.expect(0).out().toString())
@@ -241,7 +316,7 @@ class InstallCommandsIT {
             assertThat(elsewhere.keys()).doesNotExist();
 
             var purge = run("uninstall", "--yes", "--purge", "--no-wait");
-            setStatus("job-name=clean-nodes", "phase: Succeeded");
+            setStatus(purge, "job-name=clean-nodes", "phase: Succeeded");
             purge.expect(0);
             assertThat(
                             kubectl(
@@ -269,6 +344,62 @@ class InstallCommandsIT {
                     .contains("cluster-token-secret");
         }
 
+        void checkPurgeAfterUninstall() throws Exception {
+            cluster.kubectl("delete", "node/cloud2", "node/edge1");
+            kubectl(
+                    "patch",
+                    "fabric/shanghai",
+                    "--subresource=status",
+                    "--type=merge",
+                    "--patch=status: { ready: 'False' }");
+            var uninstall = run("uninstall", "--yes");
+            setStatus(uninstall, "job-name=clean-nodes", "phase: Succeeded");
+            assertThat(cleanHost(uninstall)).contains("selvedge/uninstall without pods");
+            assertThat(run("uninstall", "--dry-run").expect(0).out().toString())
+                    .contains("nothing was changed");
+            assertThat(run("uninstall", "--dry-run", "--purge").expect(0).out().toString())
+                    .contains("the authority's keys");
+
+            var purge = run("uninstall", "--yes", "--purge");
+            purge.awaitMessage("waiting for cloud1");
+            assertThat(kubectl("get", "daemonset/uninstall", "-o", "jsonpath={.spec.template}"))
+                    .contains("\"SELVEDGE_PURGE\",\"value\":\"yes\"");
+            assertThat(cleanHost(purge)).doesNotContain("the audit log on");
+            assertThat(state()).doesNotContain("uninstall", "selvedge-authority");
+        }
+
+        /** Acts as the kubelet of cloud1 until an uninstall ends, and returns its output. */
+        private String cleanHost(Invocation uninstall) throws Exception {
+            uninstall.awaitMessage("waiting for cloud1");
+            kubectl("delete", "pods", "--all", "--force");
+            setStatus(
+                    uninstall,
+                    "app.kubernetes.io/name=selvedge-uninstall",
+                    "conditions: [{ type: Ready, status: 'True' }]");
+            return uninstall.expect(0).out().toString();
+        }
+
+        /** Returns the objects that the commands can change, for a comparison. */
+        private String state() throws IOException {
+            return kubectl(
+                    "get",
+                    "nodes,crds,daemonsets,secrets,configmaps",
+                    "--all-namespaces",
+                    "-o",
+                    "jsonpath={range .items[*]}{.metadata['name','generation','labels']}{'\\n'}{end}");
+        }
+
+        /** Returns the UID of the pod of the pre-upgrade hook, or an empty string. */
+        private String hookPod() throws IOException {
+            return kubectl(
+                            "get",
+                            "pod/try-images",
+                            "--ignore-not-found",
+                            "-o",
+                            "jsonpath={.metadata.uid}")
+                    .strip();
+        }
+
         private static String token() {
             var bytes = Bytes.of(new byte[32]);
             var key = RecordPublicKey.ofHex("58" + "66".repeat(31));
@@ -287,8 +418,9 @@ class InstallCommandsIT {
                     .text();
         }
 
-        private void becomeHealthy() throws IOException {
+        private void becomeHealthy(Invocation command, String state) throws IOException {
             setStatus(
+                    command,
                     "app.kubernetes.io/component=cloud",
                     "initContainerStatuses: null, conditions: [{ type: Ready, status: 'True' }]");
             kubectl(
@@ -309,42 +441,45 @@ class InstallCommandsIT {
                     apiVersion: v1
                     kind: ConfigMap
                     metadata: { name: operator, namespace: selvedge }
-                    data: { observed: %s, state: all pods are up to date }
+                    data: { observed: %s, state: "%s" }
                     """
-                            .formatted(generations.replace(' ', '/')));
+                            .formatted(generations.replace(' ', '/'), state));
         }
 
-        private void setStatus(String selector, String fields) throws IOException {
-            var pod =
-                    await().atMost(TIMEOUT)
-                            .until(
-                                    () ->
-                                            kubectl(
-                                                    "get",
-                                                    "pods",
-                                                    "-l",
-                                                    selector,
-                                                    "--field-selector=spec.nodeName=cloud1,status.phase!=Succeeded",
-                                                    "-o",
-                                                    "name"),
-                                    name -> !name.isBlank());
+        private void setStatus(Invocation command, String selector, String fields)
+                throws IOException {
+            var pod = new AtomicReference<>("");
+            command.awaitThat(
+                    "a pod with " + selector,
+                    () -> {
+                        pod.set(
+                                kubectl(
+                                        "get",
+                                        "pods",
+                                        "-l",
+                                        selector,
+                                        "--field-selector=spec.nodeName=cloud1,status.phase!=Succeeded",
+                                        "-o",
+                                        "name"));
+                        return !pod.get().isBlank();
+                    });
             kubectl(
                     "patch",
-                    pod.strip(),
+                    pod.get().strip(),
                     "--subresource=status",
                     "--patch=status: { %s }".formatted(fields));
         }
 
-        private void killHelmAt(String status) {
-            await().atMost(TIMEOUT)
-                    .until(() ->
-                            !kubectl("get", "secrets", "-l", "status=" + status, "-o", "name")
-                                    .isBlank());
+        private void killHelmAt(Invocation command, String status) throws Exception {
+            command.awaitThat(
+                    "the status " + status,
+                    () -> !kubectl("get", "secrets", "-l", "status=" + status, "-o", "name").isBlank());
             ProcessHandle.current()
                     .children()
                     .filter(child ->
                             child.info().commandLine().orElse("").contains("upgrade --install"))
                     .forEach(ProcessHandle::destroyForcibly);
+            command.expect(1);
         }
 
         private String kubectl(String... arguments) throws IOException {
