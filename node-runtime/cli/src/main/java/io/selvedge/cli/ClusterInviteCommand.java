@@ -4,6 +4,7 @@ package io.selvedge.cli;
 
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.apply.ProposedChange;
+import io.selvedge.cli.kube.ProgressPoller;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
@@ -181,12 +182,11 @@ final class ClusterInviteCommand extends ClusterChangingSubcommand {
     }
 
     private static boolean await(Condition condition) throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + TIMEOUT.toNanos();
+        var poller = new ProgressPoller(POLL_INTERVAL, TIMEOUT);
         while (!condition.isTrue()) {
-            if (System.nanoTime() - deadline > 0) {
+            if (!poller.pause()) {
                 return false;
             }
-            Thread.sleep(POLL_INTERVAL);
         }
         return true;
     }
