@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An update reads the facts that started recently. A late report can start at any earlier time,
  * so an update also reads a checksum of all valid facts, and then longer periods until the checksum
- * matches. The checksum needs a scan, so a large fabric verifies it less often. The status at a past time combines the mirror with the facts that have ended
- * since then, which are always read from the database.
+ * matches. The checksum needs a scan, so a large fabric verifies it less often. The status at a
+ * past time combines the mirror with the facts that have ended since then, which are always read
+ * from the database.
  */
 public final class JdbcAuditReplay implements AuditReplay {
     private static final long FIRST_WINDOW_MILLIS = 30_000;

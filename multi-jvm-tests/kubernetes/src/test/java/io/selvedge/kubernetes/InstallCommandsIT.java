@@ -121,7 +121,8 @@ class InstallCommandsIT {
                         .until(condition);
             } catch (ConditionTimeoutException | TerminalFailureException failed) {
                 throw new AssertionError(
-                        "expected %s, but the command printed:%n%s%s".formatted(description, err, out),
+                        "expected %s, but the command printed:%n%s%s"
+                                .formatted(description, err, out),
                         failed);
             }
         }
@@ -133,17 +134,17 @@ class InstallCommandsIT {
      */
     private static String blockingWebhook(int port) {
         return """
-            apiVersion: admissionregistration.k8s.io/v1
-            kind: ValidatingWebhookConfiguration
-            metadata: { name: block }
-            webhooks:
-            - name: block.example.com
-              clientConfig: { url: "https://127.0.0.1:%d" }
-              rules: [{ apiGroups: [apps], apiVersions: [v1], operations: [CREATE], resources: [daemonsets] }]
-              admissionReviewVersions: [v1]
-              sideEffects: None
-              timeoutSeconds: 30
-            """
+        apiVersion: admissionregistration.k8s.io/v1
+        kind: ValidatingWebhookConfiguration
+        metadata: { name: block }
+        webhooks:
+        - name: block.example.com
+          clientConfig: { url: "https://127.0.0.1:%d" }
+          rules: [{ apiGroups: [apps], apiVersions: [v1], operations: [CREATE], resources: [daemonsets] }]
+          admissionReviewVersions: [v1]
+          sideEffects: None
+          timeoutSeconds: 30
+        """
                 .formatted(port);
     }
 
@@ -166,7 +167,11 @@ class InstallCommandsIT {
     private record Workstation(ControlPlane cluster, String helm, Path keys) {
         void checkNothingChangesBeforeTheChecksPass() throws Exception {
             var before = state();
-            assertThat(run("upgrade", "--dry-run").expect(ExitCode.NOT_FOUND.code()).err().toString())
+            assertThat(
+                            run("upgrade", "--dry-run")
+                                    .expect(ExitCode.NOT_FOUND.code())
+                                    .err()
+                                    .toString())
                     .contains("run 'selvedge install'");
             assertThat(install("--dry-run", "--patch-daemonsets").expect(1).err().toString())
                     .contains("--skip-check cni", "selvedge enroll root");
@@ -473,7 +478,9 @@ class InstallCommandsIT {
         private void killHelmAt(Invocation command, String status) throws Exception {
             command.awaitThat(
                     "the status " + status,
-                    () -> !kubectl("get", "secrets", "-l", "status=" + status, "-o", "name").isBlank());
+                    () ->
+                            !kubectl("get", "secrets", "-l", "status=" + status, "-o", "name")
+                                    .isBlank());
             ProcessHandle.current()
                     .children()
                     .filter(child ->

@@ -128,8 +128,7 @@ final class ClusterInviteCommand extends ClusterChangingSubcommand {
                                         until.toString())));
     }
 
-    private JoinServerInfo server(NodeSettings node, NodeEnrollment enrollment)
-            throws IOException {
+    private JoinServerInfo server(NodeSettings node, NodeEnrollment enrollment) throws IOException {
         var hosts =
                 addresses.isEmpty()
                         ? InvitationIssuer.hosts(node.name(), enrollment.effectiveIntent())
@@ -148,9 +147,7 @@ final class ClusterInviteCommand extends ClusterChangingSubcommand {
                 .endpoint();
     }
 
-    /**
-     * Adds the Cluster to a directory of manifests, or waits for it to arrive from Kubernetes.
-     */
+    /** Adds the Cluster to a directory of manifests, or waits for it to arrive from Kubernetes. */
     private void declare(LocalAuthorityPaths location, NodeEnrollment enrollment)
             throws IOException, InterruptedException {
         Condition declared =

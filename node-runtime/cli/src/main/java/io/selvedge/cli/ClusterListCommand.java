@@ -42,7 +42,10 @@ final class ClusterListCommand extends ClusterSubcommand {
         output.print(
                 out,
                 () -> text(clusters),
-                () -> Map.of("clusters", clusters.stream().map(ClusterListCommand::fields).toList()));
+                () ->
+                        Map.of(
+                                "clusters",
+                                clusters.stream().map(ClusterListCommand::fields).toList()));
         return ExitCode.DONE;
     }
 
@@ -64,9 +67,7 @@ final class ClusterListCommand extends ClusterSubcommand {
                     role(each),
                     each.stage().toString(),
                     connection(each),
-                    each.podCidrs().stream()
-                            .map(Cidr::toString)
-                            .collect(Collectors.joining(",")),
+                    each.podCidrs().stream().map(Cidr::toString).collect(Collectors.joining(",")),
                     each.zone(),
                     each.region(),
                     String.join(",", each.communities()));

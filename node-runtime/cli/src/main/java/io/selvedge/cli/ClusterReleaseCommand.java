@@ -32,13 +32,10 @@ final class ClusterReleaseCommand extends ClusterChangingSubcommand {
     private @Nullable String name;
 
     /** Returns the changed state, and stores it unless this is a dry run. */
-    private ClusterSetState update(
-            NodeEnrollment enrollment, UnaryOperator<ClusterSetState> change)
+    private ClusterSetState update(NodeEnrollment enrollment, UnaryOperator<ClusterSetState> change)
             throws IOException {
         var store = enrollment.authority().clusterSet();
-        return dryRun.isSet()
-                ? change.apply(store.read().state())
-                : store.update(change::apply);
+        return dryRun.isSet() ? change.apply(store.read().state()) : store.update(change::apply);
     }
 
     @Override
@@ -95,9 +92,7 @@ final class ClusterReleaseCommand extends ClusterChangingSubcommand {
             print(
                     cluster,
                     self,
-                    !member.removed()
-                            ? Stage.JOINED
-                            : member.left() ? Stage.LEFT : Stage.REMOVED,
+                    !member.removed() ? Stage.JOINED : member.left() ? Stage.LEFT : Stage.REMOVED,
                     "released the earlier pod CIDRs of cluster " + cluster);
             return;
         }

@@ -42,14 +42,10 @@ final class ClusterRemoveCommand extends ClusterChangingSubcommand {
         } else if (host != null) {
             throw new CommandException(
                     ExitCode.REFUSED,
-                    "only the host can remove another cluster; run this command on "
-                            + host.name());
+                    "only the host can remove another cluster; run this command on " + host.name());
         } else if (dryRun.isSet() && isRemovable(inventory(location, enrollment).get(name))) {
-            preview(
-                    "would end the membership of cluster %s and cancel its token"
-                            .formatted(name));
-        } else if (!dryRun.isSet()
-                && new ClusterInvitations(enrollment.authority()).remove(name)) {
+            preview("would end the membership of cluster %s and cancel its token".formatted(name));
+        } else if (!dryRun.isSet() && new ClusterInvitations(enrollment.authority()).remove(name)) {
             print(
                     name,
                     self,

@@ -43,9 +43,7 @@ abstract class ClusterSubcommand implements Callable<Integer> {
                     ExitCode.REFUSED, String.valueOf(rejected.getMessage()), rejected);
         } catch (ConnectException unreachable) {
             throw new CommandException(
-                    ExitCode.UNREACHABLE,
-                    String.valueOf(unreachable.getMessage()),
-                    unreachable);
+                    ExitCode.UNREACHABLE, String.valueOf(unreachable.getMessage()), unreachable);
         }
     }
 

@@ -68,7 +68,8 @@ final class DescribeCommand implements Callable<Integer> {
 
     @Option(
             names = {"-A", "--all-namespaces"},
-            description = "Search all namespaces (default, unless the kubeconfig context sets one).")
+            description =
+                    "Search all namespaces (default, unless the kubeconfig context sets one).")
     private boolean allNamespaces;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -210,8 +211,7 @@ final class DescribeCommand implements Callable<Integer> {
         }
         var name = URLEncoder.encode(object.name().replace(':', '|'), StandardCharsets.UTF_8);
         var entries =
-                lister
-                        .queryOrWarn(
+                lister.queryOrWarn(
                                 "GET /v1/history?name=%s&kind=%s&notes=false&limit=%d"
                                         .formatted(name, kind, 4 * MAX_EVENTS))
                         .objects("entries");
@@ -219,8 +219,8 @@ final class DescribeCommand implements Callable<Integer> {
     }
 
     /**
-     * Returns the latest events that contain new information. A node is also declared again
-     * when only data changes that the message omits, such as its keys.
+     * Returns the latest events that contain new information. A node is also declared again when
+     * only data changes that the message omits, such as its keys.
      */
     static List<JsonFieldReader> latestEvents(List<JsonFieldReader> entries, boolean isNode) {
         var events = new ArrayList<JsonFieldReader>();

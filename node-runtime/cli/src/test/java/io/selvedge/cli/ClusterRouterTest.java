@@ -128,7 +128,8 @@ class ClusterRouterTest {
     private void usePodRoot(Path root) throws IOException {
         program(
                 "bash",
-                "[[ $2 = 'cd /'$'\\n'* ]] && cd %s && exec /bin/bash $1 \"${2#cd /}\"".formatted(root));
+                "[[ $2 = 'cd /'$'\\n'* ]] && cd %s && exec /bin/bash $1 \"${2#cd /}\""
+                        .formatted(root));
     }
 
     @Test
@@ -370,7 +371,8 @@ class ClusterRouterTest {
 
     private void objects(String request, String kind, String items) {
         server.responses.put(
-                request, "{'kind': '%sList', 'items': [%s]}".formatted(kind, items).replace('\'', '"'));
+                request,
+                "{'kind': '%sList', 'items': [%s]}".formatted(kind, items).replace('\'', '"'));
     }
 
     @Test

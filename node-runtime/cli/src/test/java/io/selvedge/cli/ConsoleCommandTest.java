@@ -57,16 +57,20 @@ class ConsoleCommandTest {
         var err = new StringWriter();
         var server =
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        server.createContext("/", exchange -> {
-            requests.add(exchange.getRequestURI().toString());
-            exchange.sendResponseHeaders(204, -1);
-        });
+        server.createContext(
+                "/",
+                exchange -> {
+                    requests.add(exchange.getRequestURI().toString());
+                    exchange.sendResponseHeaders(204, -1);
+                });
         server.start();
         int port = server.getAddress().getPort();
         try (var console = new ForwardedConsole(port, "/login?token=abc", new PrintWriter(err))) {
             var page = console.writeRedirectPage(directory);
 
-            assertThat(page).content().contains("url=http://127.0.0.1:" + port + "/login?token=abc");
+            assertThat(page)
+                    .content()
+                    .contains("url=http://127.0.0.1:" + port + "/login?token=abc");
             assertThat(Files.getPosixFilePermissions(page))
                     .isEqualTo(PosixFilePermissions.fromString("rw-------"));
         } finally {

@@ -107,10 +107,12 @@ class ConnectivityRunIT {
 
         run.abort();
 
-        assertThat(testPods()).singleElement().satisfies(pod -> {
-            assertThat(pod.at("/spec/nodeName").asText()).isEqualTo("edge1");
-            assertThat(pod.at("/metadata/deletionGracePeriodSeconds").asInt()).isPositive();
-        });
+        assertThat(testPods())
+                .singleElement()
+                .satisfies(pod -> {
+                    assertThat(pod.at("/spec/nodeName").asText()).isEqualTo("edge1");
+                    assertThat(pod.at("/metadata/deletionGracePeriodSeconds").asInt()).isPositive();
+                });
         assertThat(activeNamespaces()).isEmpty();
         await().atMost(TIMEOUT).until(running::isDone);
         assertThat(testPods()).isEmpty();

@@ -148,7 +148,8 @@ record InstallCluster(KubeApiClient client) {
                         "/api/v1/nodes")) {
             objects.addAll(client.list(path));
         }
-        objects.removeIf(each -> each.path("kind").asText().equals("Pod") && AgentPod.isMirror(each));
+        objects.removeIf(
+                each -> each.path("kind").asText().equals("Pod") && AgentPod.isMirror(each));
         return new ClusterFacts("", "", "", objects);
     }
 
@@ -182,7 +183,8 @@ record InstallCluster(KubeApiClient client) {
                             review)
                     .at("/status/allowed")
                     .asBoolean()) {
-                denied.add(parts[0] + " " + parts[2] + (parts[3].isEmpty() ? "" : " in " + parts[3]));
+                denied.add(
+                        parts[0] + " " + parts[2] + (parts[3].isEmpty() ? "" : " in " + parts[3]));
             }
         }
         return denied;

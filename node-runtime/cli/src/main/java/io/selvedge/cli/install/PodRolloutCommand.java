@@ -54,7 +54,9 @@ public final class PodRolloutCommand implements Callable<Integer> {
                 var state = InstallProgress.rolloutState(facts);
                 if (AgentRollingUpdate.isSettled(state)) {
                     CommandResultPrinter.print(
-                            out, state, InstallProgress.operatorNotes(facts).toArray(String[]::new));
+                            out,
+                            state,
+                            InstallProgress.operatorNotes(facts).toArray(String[]::new));
                     return ExitCode.DONE.code();
                 }
                 if (!poller.pauseUnlessStalled(state)) {

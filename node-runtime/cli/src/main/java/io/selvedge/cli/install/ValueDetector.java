@@ -287,8 +287,14 @@ final class ValueDetector {
                 kubeadm().at("/networking/serviceSubnet").asText(),
                 "kubeadm-config");
         if (isK3s(framework)) {
-            detectList(POD_CIDRS, String.join(",", facts.k3sFlagValues("cluster-cidr")), "the arguments of k3s");
-            detectList(SERVICE_CIDRS, String.join(",", facts.k3sFlagValues("service-cidr")), "the arguments of k3s");
+            detectList(
+                    POD_CIDRS,
+                    String.join(",", facts.k3sFlagValues("cluster-cidr")),
+                    "the arguments of k3s");
+            detectList(
+                    SERVICE_CIDRS,
+                    String.join(",", facts.k3sFlagValues("service-cidr")),
+                    "the arguments of k3s");
             detectList(POD_CIDRS, "10.42.0.0/16", "the default of k3s");
             detectList(SERVICE_CIDRS, "10.43.0.0/16", "the default of k3s");
         }

@@ -261,7 +261,8 @@ class ConnectivityPlannerTest {
         assertThat(cluster.plan().known())
                 .filteredOn(each -> each.outcome() == Outcome.FAILED)
                 .isNotEmpty()
-                .allMatch(each -> each.message().endsWith("e1 cannot, because its Node is not Ready"));
+                .allMatch(each ->
+                        each.message().endsWith("e1 cannot, because its Node is not Ready"));
 
         assertThat(cluster.edge("e2", "").plan().known())
                 .noneMatch(each -> each.outcome() == Outcome.FAILED);

@@ -128,7 +128,10 @@ class ValueDetectorTest {
                         .daemonSet("calico-node", "{}")
                         .add("IPPool", "v4", "spec: { cidr: 10.244.0.0/16 }")
                         .add("IPPool", "v6", "spec: { cidr: 'fd10:245::/64' }")
-                        .add("IPPool", "lb", "spec: { cidr: 10.2.0.0/16, allowedUses: [LoadBalancer] }")
+                        .add(
+                                "IPPool",
+                                "lb",
+                                "spec: { cidr: 10.2.0.0/16, allowedUses: [LoadBalancer] }")
                         .add("IPPool", "disabled", "spec: { cidr: 10.1.0.0/16, disabled: true }")
                         .add(
                                 "ServiceCIDR",

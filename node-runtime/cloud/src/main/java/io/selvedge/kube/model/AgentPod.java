@@ -74,8 +74,8 @@ public record AgentPod(
     }
 
     /**
-     * Returns whether a kubelet created a pod. A kubelet can give such a mirror pod any name, labels
-     * and status, so the pod must not be taken for one of Selvedge's pods.
+     * Returns whether a kubelet created a pod. A kubelet can give such a mirror pod any name,
+     * labels and status, so the pod must not be taken for one of Selvedge's pods.
      */
     public static boolean isMirror(JsonNode pod) {
         return pod.at("/metadata/annotations").has("kubernetes.io/config.mirror");

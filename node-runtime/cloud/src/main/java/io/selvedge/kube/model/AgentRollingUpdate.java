@@ -21,7 +21,8 @@ import java.util.function.Function;
  */
 public final class AgentRollingUpdate {
     private static final String UP_TO_DATE = "all pods are up to date";
-    private static final String DEFERRED = "rolling update paused until the offline nodes reconnect";
+    private static final String DEFERRED =
+            "rolling update paused until the offline nodes reconnect";
     private static final int MAX_LISTED_NODES = 10;
 
     /** The health that a node reports when the operator polls it over the fabric. */
@@ -183,7 +184,9 @@ public final class AgentRollingUpdate {
                 .formatted(
                         DEFERRED,
                         String.join(", ", names.subList(0, listed)),
-                        listed < names.size() ? " and %d more".formatted(names.size() - listed) : "");
+                        listed < names.size()
+                                ? " and %d more".formatted(names.size() - listed)
+                                : "");
     }
 
     /**
