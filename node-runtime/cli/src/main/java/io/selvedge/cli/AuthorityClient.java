@@ -114,8 +114,7 @@ final class AuthorityClient implements FabricQueryClient {
         var local = lab.isGiven() ? Optional.<Path>empty() : node.path();
         return local.or(() -> lab.socket(nodeName))
                 .orElseThrow(() ->
-                        new CommandException(
-                                ExitCode.USAGE,
+                        node.missingNodeError(
                                 "cannot find a node to query: %s does not exist; use --config FILE for a node on this host, --kubeconfig FILE for a cluster, or --api URL with --enrollment DIR%s"
                                         .formatted(NodeSettings.DEFAULT_FILE, lab.usageHint())));
     }

@@ -3,9 +3,11 @@
 package io.selvedge.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchException;
 
 import io.selvedge.cli.node.NodeSocketClient;
+import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.socket.LineServer;
@@ -28,6 +30,16 @@ class AuthorityClientTest {
 
     @Command
     private record ClientCommand(@Mixin AuthorityClient client) {}
+
+    @Test
+    void reportsPodWithoutEnrolledNodeAsUnreachable() {
+        var pod = new NodeSocketClient(directory.resolve("missing.conf"), /* isInPod= */ true);
+        assertThatThrownBy(() -> new AuthorityClient(pod, null).get("/v1/status", Map.of()))
+                .hasMessageContaining("has not enrolled its node yet")
+                .isInstanceOfSatisfying(
+                        CommandException.class,
+                        failure -> assertThat(failure.code()).isEqualTo(ExitCode.UNREACHABLE));
+    }
 
     @Test
     void queriesInstalledNodeUnlessOptionSelectsAnother() throws IOException {
@@ -95,7 +107,7 @@ class AuthorityClientTest {
     }
 
     private static @Nullable Object queriedNode(Path installed, String... args) throws IOException {
-        var client = new AuthorityClient(new NodeSocketClient(installed), null);
+        var client = new AuthorityClient(new NodeSocketClient(installed, /* isInPod= */ false), null);
         new CommandLine(new ClientCommand(client)).parseArgs(args);
         return client.get("/v1/status", Map.of()).get("node");
     }

@@ -27,6 +27,9 @@ public final class NodeSocketClient implements FabricQueryClient {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String SOCKET_ENV = "SELVEDGE_SOCKET";
 
+    /** A variable that the chart sets in every pod that runs a node agent. */
+    private static final String POD_ENV = "SELVEDGE_COMPONENT";
+
     @Option(
             names = "--config",
             paramLabel = "FILE",
@@ -45,9 +48,10 @@ public final class NodeSocketClient implements FabricQueryClient {
     private @Nullable Path socket;
 
     private final Path defaultConfig;
+    private final boolean isInPod;
 
     public NodeSocketClient() {
-        this(NodeSettings.DEFAULT_FILE);
+        this(NodeSettings.DEFAULT_FILE, System.getenv(POD_ENV) != null);
     }
 
     /**
@@ -68,9 +72,11 @@ public final class NodeSocketClient implements FabricQueryClient {
      * Creates a client with a different default node.
      *
      * @param defaultConfig the configuration file to use if no option selects a node
+     * @param isInPod whether this process runs in a pod that creates that file when it has enrolled
      */
-    public NodeSocketClient(Path defaultConfig) {
+    public NodeSocketClient(Path defaultConfig, boolean isInPod) {
         this.defaultConfig = defaultConfig;
+        this.isInPod = isInPod;
     }
 
     @Override
@@ -82,10 +88,23 @@ public final class NodeSocketClient implements FabricQueryClient {
     /** Returns the node's socket like {@link #path}, but fails if no node is installed. */
     Path requirePath() {
         return path().orElseThrow(() ->
-                new CommandException(
-                        ExitCode.USAGE,
+                missingNodeError(
                         "%s does not exist: specify the node's configuration file with --config"
                                 .formatted(defaultConfig)));
+    }
+
+    /**
+     * Returns the error for an empty {@link #path}. In a pod, the node is still to be enrolled, so
+     * the error is one that {@code status --wait} retries.
+     *
+     * @param usage the message for a host on which the user must select a node
+     */
+    public CommandException missingNodeError(String usage) {
+        return isInPod
+                ? new CommandException(
+                        ExitCode.UNREACHABLE,
+                        "the Selvedge pod has not enrolled its node yet; if this persists, the pod's log shows what it is waiting for")
+                : new CommandException(ExitCode.USAGE, usage);
     }
 
     /**
