@@ -586,6 +586,11 @@ final class ValueDetector {
                                             ? EDGE
                                             : NodeManifestParser.CLOUD_AGENT));
         } else if (values.text(CNI).isEmpty()) {
+            // Any of these Nodes may still be chosen as the connector or the authority's node.
+            if (!values.has("cluster.connectorNode")
+                    || (choices.needsAuthorityNode() && !values.has("cluster.authorityNode"))) {
+                return;
+            }
             notes.add(
                     "the cluster has no other CNI plugin, so these Nodes also become edges: "
                             + ClusterFacts.summarize(names));

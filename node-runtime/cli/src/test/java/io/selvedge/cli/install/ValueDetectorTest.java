@@ -72,6 +72,16 @@ class ValueDetectorTest {
     }
 
     @Test
+    void candidatesForTheConnectorAreNotListedAsEdges() {
+        var cluster = new InstallFixture().node("a", "{}", READY).node("b", "{}", READY);
+        assertThat(cluster.plan("cluster: { cniType: '' }").edges()).isEmpty();
+        var withConnector = "cluster: { cniType: '', connectorNode: a }";
+        assertThat(cluster.plan(withConnector).edges()).containsExactly("b");
+        var production = new ValueDetector.Choices(null, null, true, false);
+        assertThat(cluster.plan(withConnector, production).edges()).isEmpty();
+    }
+
+    @Test
     void nodeThatMayBeAnEdgeDoesNotBecomeACloudAgent() {
         var cluster = InstallFixture.typical().node("edge1", "{}", "");
         assertThat(cluster.plan("").problems()).singleElement().asString().contains("--edges");
