@@ -49,7 +49,7 @@ bulk() { # HOST PORT: echoes 256 KiB. The blocks are small enough for a pipe, be
   for i in {1..8}; do printf %s "$block"; done >&3 2>&- &
   trap "kill $! 2>&-" EXIT
   for i in {0..7}; do
-    read -r -N 32768 -t 8 received <&3
+    received=$(timeout --foreground 8 head -c 32768 <&3) # the built-in read needs so much CPU time that a busy node times out
     [ "$received" = "$block" ] || { echo "the transfer stalled after $((i * 32768 + ${#received})) of 262144 bytes"; return 1; }
   done
 }
