@@ -68,7 +68,9 @@ record InstallProgress(
         } else if (!waiting.isEmpty() || healthy == 0) {
             step = count + "; waiting for " + ClusterFacts.summarize(waiting);
         } else if (excluded.isEmpty() && !ClusterFacts.isTrue(fabric, "Ready")) {
-            step = count + "; waiting for the tunnels: " + message(fabric, "Ready");
+            // The condition calls a new node offline until the node answers the authority's queries.
+            step = count + "; waiting for the authority to confirm the tunnels";
+            notes.addFirst("the Fabric is not ready: " + message(fabric, "Ready"));
         } else if (isJoining(fabric)) {
             step = "waiting to join the host cluster; " + message(fabric, "Joined");
         } else {

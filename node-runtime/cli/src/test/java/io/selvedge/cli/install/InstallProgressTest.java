@@ -43,7 +43,8 @@ class InstallProgressTest {
                 "Fabric",
                 "beijing",
                 "metadata: { generation: 2 }, status: { conditions: [{ type: Ready, status: 'False', message: lost }] }");
-        assertThat(progress().summary()).endsWith("waiting for the tunnels: lost");
+        assertThat(progress().summary()).endsWith("to confirm the tunnels");
+        assertThat(progress().notes()).contains("the Fabric is not ready: lost");
         cluster.add(
                 "Fabric",
                 "beijing",
