@@ -92,7 +92,7 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
             // The Fabric has a status, so it has run before. Do not initialize it again: a new
             // authority would know no edges, and no edge would trust its keys.
             return ("%s and %s to be restored from a backup: this fabric has run before,"
-                            + " but this host has none of its state")
+                            + " but this host has none of its state; run 'selvedge restore FILE'")
                     .formatted(config.getParent(), state);
         }
         var directory = state.resolve("authority");
