@@ -292,7 +292,7 @@ class EnrollmentIT {
     private String selvedge(String command) throws IOException, InterruptedException {
         var arguments = command.split(" ");
         for (int i = 1; i < arguments.length; i++) {
-            if (arguments[i - 1].startsWith("--") && !arguments[i - 1].equals("--fabric")) {
+            if (arguments[i - 1].matches("--(?!fabric$|yes$).*")) {
                 arguments[i] = directory.resolve(arguments[i]).toString();
             }
         }

@@ -17,6 +17,7 @@ import io.selvedge.intent.manifest.IntentSourceContract;
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -302,6 +303,8 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
             source.start(updates::add);
             await().until(() ->
                     last() instanceof DeclaredObjects.Snapshot now && condition.test(now));
+            // The source stores this version after it has published the objects.
+            await().until(() -> Files.exists(state.resolve("version.networkpolicies")));
         }
         return ((DeclaredObjects.Snapshot) last()).declarations();
     }

@@ -40,6 +40,8 @@ record NodeRestartStep(String node) implements DemoStep {
         boolean recovered = Await.until(TIMEOUT, () -> lab.unhealthyNodes().isEmpty());
         double seconds = (System.nanoTime() - started) / 1e9;
         Await.sleep(Duration.ofSeconds(2));
+        // Probes can show that the node is healthy before it has read its existing IKE SAs.
+        Await.until(TIMEOUT, () -> !lab.requireStatus(node).tunnels().isEmpty());
         var after = saIds(lab);
         var reports = context.stopAndRequireNoLoss(pingers);
         if (!recovered) {
