@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Paces a loop that polls for a state: reports each change, sleeps, and enforces a timeout that
+ * Throttles a loop that polls for a state: reports each change, sleeps, and enforces a timeout that
  * starts at construction. Not thread-safe.
  */
 public final class ProgressPoller {
