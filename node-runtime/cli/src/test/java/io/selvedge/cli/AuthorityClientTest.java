@@ -107,7 +107,8 @@ class AuthorityClientTest {
     }
 
     private static @Nullable Object queriedNode(Path installed, String... args) throws IOException {
-        var client = new AuthorityClient(new NodeSocketClient(installed, /* isInPod= */ false), null);
+        var client =
+                new AuthorityClient(new NodeSocketClient(installed, /* isInPod= */ false), null);
         new CommandLine(new ClientCommand(client)).parseArgs(args);
         return client.get("/v1/status", Map.of()).get("node");
     }

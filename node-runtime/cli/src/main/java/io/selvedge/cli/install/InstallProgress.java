@@ -68,7 +68,8 @@ record InstallProgress(
         } else if (!waiting.isEmpty() || healthy == 0) {
             step = count + "; waiting for " + ClusterFacts.summarize(waiting);
         } else if (excluded.isEmpty() && !ClusterFacts.isTrue(fabric, "Ready")) {
-            // The condition calls a new node offline until the node answers the authority's queries.
+            // The condition calls a new node offline until the node answers the authority's
+            // queries.
             step = count + "; waiting for the authority to confirm the tunnels";
             notes.addFirst("the Fabric is not ready: " + message(fabric, "Ready"));
         } else if (isJoining(fabric)) {
