@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
@@ -38,17 +40,14 @@ public final class InterruptGuard implements AutoCloseable {
     }
 
     /**
-     * Runs cleanup work even if the current thread has been interrupted, and restores the interrupt
-     * flag afterwards.
+     * Runs cleanup work to its end, even if the current thread is interrupted before or during the
+     * work. The thread's interrupt flag is preserved.
      */
     public static void runCleanup(Runnable work) {
-        boolean interrupted = Thread.interrupted();
         try {
-            work.run();
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
+            CompletableFuture.runAsync(work, Thread::startVirtualThread).join();
+        } catch (CompletionException failed) {
+            throw failed.getCause() instanceof RuntimeException cause ? cause : failed;
         }
     }
 
