@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -43,6 +45,18 @@ class InterruptGuardTest {
         } finally {
             work.destroyForcibly();
         }
+    }
+
+    @Test
+    void interruptDuringCleanupDoesNotReachTheCleanup() {
+        var caller = Thread.currentThread();
+        var cleanupInterrupted = new AtomicBoolean(true);
+        InterruptGuard.runCleanup(() -> {
+            caller.interrupt();
+            cleanupInterrupted.set(Thread.currentThread().isInterrupted());
+        });
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(cleanupInterrupted).isFalse();
     }
 
     /** A program that blocks until it is interrupted. */
