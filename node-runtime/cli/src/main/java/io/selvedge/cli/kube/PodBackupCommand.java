@@ -116,9 +116,13 @@ public abstract sealed class PodBackupCommand implements Callable<Integer> {
                   echo "selvedge: this node still has its files; nothing was restored" >&2; exit 4; }
                 """;
 
-        /** Restores node.conf last, because the node starts as soon as that file exists. */
+        /**
+         * Restores node.conf last, because the node starts as soon as that file exists. The script
+         * ignores SIGTERM, so that a lost exec connection does not leave a partial restore.
+         */
         private static final String SCRIPT =
                 """
+                trap '' TERM
                 tar -x --transform=s,node.conf$,restored.conf,
                 journal=var/lib/selvedge/authority/journal
                 [ ! -d $journal ] || mv $journal $journal.$EPOCHSECONDS
