@@ -97,35 +97,7 @@ public record ClusterAdmission(
         translated = translated != null && translated.translates() ? translated : null;
     }
 
-    /** Creates the admission of a cluster that translates no addresses. */
-    public ClusterAdmission(
-            String name,
-            RecordPublicKey root,
-            SortedSet<Cidr> podCidrs,
-            SortedSet<Cidr> reservedCidrs,
-            Cidr controlCidr,
-            SortedSet<String> exportNamespaces,
-            SortedMap<String, SortedSet<String>> communities,
-            boolean removed,
-            SortedSet<Cidr> retainedCidrs,
-            boolean left,
-            int generation) {
-        this(
-                name,
-                root,
-                podCidrs,
-                reservedCidrs,
-                controlCidr,
-                exportNamespaces,
-                communities,
-                removed,
-                retainedCidrs,
-                left,
-                generation,
-                null);
-    }
-
-    /** Creates the admission of a cluster that has never given up a pod CIDR. */
+    /** Creates an admission of generation 0, without retained CIDRs or translation. */
     public ClusterAdmission(
             String name,
             RecordPublicKey root,
@@ -144,32 +116,10 @@ public record ClusterAdmission(
                 exportNamespaces,
                 communities,
                 removed,
-                new TreeSet<>());
-    }
-
-    /** Creates an admission of generation 0 for a cluster that has not left. */
-    public ClusterAdmission(
-            String name,
-            RecordPublicKey root,
-            SortedSet<Cidr> podCidrs,
-            SortedSet<Cidr> reservedCidrs,
-            Cidr controlCidr,
-            SortedSet<String> exportNamespaces,
-            SortedMap<String, SortedSet<String>> communities,
-            boolean removed,
-            SortedSet<Cidr> retainedCidrs) {
-        this(
-                name,
-                root,
-                podCidrs,
-                reservedCidrs,
-                controlCidr,
-                exportNamespaces,
-                communities,
-                removed,
-                retainedCidrs,
+                new TreeSet<>(),
                 false,
-                0);
+                0,
+                null);
     }
 
     public AddressTranslation translation() {

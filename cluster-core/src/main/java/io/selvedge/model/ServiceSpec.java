@@ -71,20 +71,11 @@ public record ServiceSpec(
     }
 
     public ServiceSpec withPods(Collection<Pod> newPods) {
-        return new ServiceSpec(
-                namespace,
-                name,
-                clusterIps,
-                ports,
-                affinitySeconds,
-                distribution,
-                new TreeSet<>(newPods),
-                more);
+        return copy(clusterIps, ports, new TreeSet<>(newPods), options());
     }
 
     public ServiceSpec withFrontend(List<IpAddress> addresses, SortedSet<Port> newPorts) {
-        return new ServiceSpec(
-                namespace, name, addresses, newPorts, affinitySeconds, distribution, pods, more);
+        return copy(addresses, newPorts, pods, options());
     }
 
     public ServiceExposure exposure() {
@@ -92,35 +83,18 @@ public record ServiceSpec(
     }
 
     public ServiceSpec withExposure(ServiceExposure exposure) {
-        return with(exposure, options().export());
+        return copy(clusterIps, ports, pods, options().with(exposure, options().export()));
     }
 
     /** Returns this service with the given ServiceExport, or without one if it is null. */
     public ServiceSpec withExport(@Nullable ClusterSetExport export) {
-        return with(exposure(), export);
+        return copy(clusterIps, ports, pods, options().with(exposure(), export));
     }
 
-    private ServiceSpec with(ServiceExposure exposure, @Nullable ClusterSetExport export) {
-        var old = options();
+    private ServiceSpec copy(
+            List<IpAddress> ips, SortedSet<Port> newPorts, SortedSet<Pod> newPods, Options other) {
         return new ServiceSpec(
-                namespace,
-                name,
-                clusterIps,
-                ports,
-                affinitySeconds,
-                distribution,
-                pods,
-                new Options(
-                        old.selector(),
-                        old.nearness(),
-                        old.internalLocal(),
-                        old.externalLocal(),
-                        old.unreadyServe(),
-                        old.externalName(),
-                        old.global(),
-                        old.otherProxy(),
-                        exposure,
-                        export));
+                namespace, name, ips, newPorts, affinitySeconds, distribution, newPods, other);
     }
 
     @Override
@@ -214,31 +188,7 @@ public record ServiceSpec(
             exposure = ServiceExposure.NONE.equals(exposure) ? null : exposure;
         }
 
-        /** Creates the options of a service that has no ServiceExport. */
-        public Options(
-                SortedMap<String, String> selector,
-                List<TopologyLevel> nearness,
-                boolean internalLocal,
-                boolean externalLocal,
-                boolean unreadyServe,
-                String externalName,
-                boolean global,
-                boolean otherProxy,
-                @Nullable ServiceExposure exposure) {
-            this(
-                    selector,
-                    nearness,
-                    internalLocal,
-                    externalLocal,
-                    unreadyServe,
-                    externalName,
-                    global,
-                    otherProxy,
-                    exposure,
-                    null);
-        }
-
-        /** Creates the options of a service that Selvedge serves and that is not exposed. */
+        /** Creates the options of a service that Selvedge serves, without exposure or export. */
         public Options(
                 SortedMap<String, String> selector,
                 List<TopologyLevel> nearness,
@@ -256,7 +206,22 @@ public record ServiceSpec(
                     externalName,
                     global,
                     false,
+                    null,
                     null);
+        }
+
+        private Options with(ServiceExposure newExposure, @Nullable ClusterSetExport newExport) {
+            return new Options(
+                    selector,
+                    nearness,
+                    internalLocal,
+                    externalLocal,
+                    unreadyServe,
+                    externalName,
+                    global,
+                    otherProxy,
+                    newExposure,
+                    newExport);
         }
 
         /** Returns the text form, which omits unset fields that existing journals do not have. */

@@ -386,7 +386,10 @@ public final class Arbitraries {
                                                 namespaces,
                                                 shared,
                                                 removed,
-                                                retained)));
+                                                retained,
+                                                false,
+                                                0,
+                                                null)));
     }
 
     private static Arbitrary<ClusterProfile> profiles() {

@@ -57,7 +57,8 @@ class MembershipHistoryTest {
                         true,
                         new TreeSet<>(),
                         true,
-                        1);
+                        1,
+                        null);
 
         assertThat(audit(left).entry().message())
                 .isEqualTo("cluster shanghai left the cluster set");

@@ -171,7 +171,16 @@ class GoldenEventsTest {
                         List.of("note"));
         var options =
                 new ServiceSpec.Options(
-                        new TreeMap<>(), List.of(), false, false, false, "", false, true, exposure);
+                        new TreeMap<>(),
+                        List.of(),
+                        false,
+                        false,
+                        false,
+                        "",
+                        false,
+                        true,
+                        exposure,
+                        null);
         var cloud =
                 new CloudNetwork(
                         CloudNetwork.Cni.CALICO,

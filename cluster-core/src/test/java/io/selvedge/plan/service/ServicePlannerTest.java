@@ -162,7 +162,8 @@ class ServicePlannerTest {
                                         "",
                                         false,
                                         true,
-                                        EXPOSURE)));
+                                        EXPOSURE,
+                                        null)));
         assertThat(planner.frontends())
                 .map(each -> each.entry().kind() + " " + each.backends())
                 .containsExactly("OTHER_PROXY []");

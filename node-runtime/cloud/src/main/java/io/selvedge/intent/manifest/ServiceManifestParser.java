@@ -104,7 +104,8 @@ final class ServiceManifestParser {
                         isGlobal(metadata),
                         labels.containsKey(PROXY_NAME)
                                 || (labels.containsKey(HEADLESS_LABEL) && !addresses.isEmpty()),
-                        ServiceExposureParser.read(document, metadata, spec, onIgnored));
+                        ServiceExposureParser.read(document, metadata, spec, onIgnored),
+                        null);
         return new DeclaredObject.OfService(
                 new ServiceSpec(
                         ManifestObject.namespace(metadata),
