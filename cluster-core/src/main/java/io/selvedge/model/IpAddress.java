@@ -5,12 +5,16 @@ package io.selvedge.model;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.util.Comparator;
+import java.util.regex.Pattern;
 
 /**
  * An IPv4 or IPv6 address, ordered by family and then numerically. An IPv4-mapped IPv6 literal is
  * parsed as the IPv4 address.
  */
 public record IpAddress(Bytes bytes) implements Comparable<IpAddress> {
+    private static final Pattern ZERO_GROUPS = Pattern.compile("(^|:)0(:0)+(:|$)");
+
     public IpAddress {
         if (bytes.size() != 4 && bytes.size() != 16) {
             throw new IllegalArgumentException(
@@ -73,6 +77,22 @@ public record IpAddress(Bytes bytes) implements Comparable<IpAddress> {
     public int compareTo(IpAddress other) {
         int byFamily = Integer.compare(bytes.size(), other.bytes.size());
         return byFamily != 0 ? byFamily : bytes.compareTo(other.bytes);
+    }
+
+    /**
+     * Returns the text form of RFC 5952, in which {@code ::} replaces the longest run of zero
+     * groups. {@link #toString} lists all groups of an IPv6 address.
+     */
+    public String toCanonicalString() {
+        var text = toString();
+        return ZERO_GROUPS
+                .matcher(text)
+                .results()
+                .max(
+                        Comparator.comparingLong(
+                                run -> run.group().chars().filter(each -> each == '0').count()))
+                .map(run -> text.substring(0, run.start()) + "::" + text.substring(run.end()))
+                .orElse(text);
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.plan.PeerPlan.PathType;
 import io.selvedge.replication.trust.View.Trusted;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,13 @@ record DirectPath(
                             ? List.of(end.grant().record(), seen.record())
                             : List.of(end.grant().record()),
                     end.mapping());
+        }
+
+        /** Returns the NAT mappings of this end and a remote end, both of which must be known. */
+        AlternatePaths.HolePunchMappings holePunchTo(End remote) {
+            return new AlternatePaths.HolePunchMappings(
+                    Objects.requireNonNull(mapping).payload(),
+                    Objects.requireNonNull(remote.mapping).payload());
         }
 
         private DirectPath from(End initiator, String why) {

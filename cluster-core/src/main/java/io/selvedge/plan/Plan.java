@@ -60,7 +60,27 @@ public record Plan(
     Plan with(ClusterPathPlan paths, Map<String, PlannedResource<IpsecResource>> connections) {
         var otherRelay = new TreeMap<>(relay);
         otherRelay.putAll(connections);
-        return new Plan(self, ownAddress, ip, filter, cni, otherRelay, direct, peers, cloud, paths);
+        return withTunnels(ip, otherRelay, direct, peers, paths);
+    }
+
+    /** Returns a copy with different tunnels and the IP resources that they need. */
+    Plan withTunnels(
+            SortedMap<String, PlannedResource<IpResource>> otherIp,
+            SortedMap<String, PlannedResource<IpsecResource>> otherRelay,
+            SortedMap<String, PlannedResource<IpsecResource>> otherDirect,
+            SortedMap<Subject, PeerPlan> otherPeers,
+            ClusterPathPlan paths) {
+        return new Plan(
+                self,
+                ownAddress,
+                otherIp,
+                filter,
+                cni,
+                otherRelay,
+                otherDirect,
+                otherPeers,
+                cloud,
+                paths);
     }
 
     /**
@@ -73,7 +93,7 @@ public record Plan(
         }
         var all = new TreeMap<>(peers);
         all.putAll(clusterPaths.edges());
-        return new Plan(self, ownAddress, ip, filter, cni, relay, direct, all, cloud, clusterPaths);
+        return withTunnels(ip, relay, direct, all, clusterPaths);
     }
 
     /** Returns whether both plans require the same resources on the host, ignoring the reasons. */
@@ -123,17 +143,7 @@ public record Plan(
             otherRelay.remove(Objects.requireNonNull(previous.connection()).key());
             otherRelay.put(connection.key(), new PlannedResource<>(connection, peer.reason()));
         }
-        return new Plan(
-                self,
-                ownAddress,
-                ip,
-                filter,
-                cni,
-                otherRelay,
-                direct,
-                otherPeers,
-                cloud,
-                clusterPaths);
+        return withTunnels(ip, otherRelay, direct, otherPeers, clusterPaths);
     }
 
     /**

@@ -176,16 +176,11 @@ final class RemoteEdgePlanner {
                                     ip.put(rule.key(), new PlannedResource<>(rule, probes)));
                 }
             }
-            return new Plan(
-                    plan.self(),
-                    plan.ownAddress(),
+            return plan.withTunnels(
                     ip,
-                    plan.filter(),
-                    plan.cni(),
                     plan.relay(),
                     direct,
                     plan.peers(),
-                    plan.cloud(),
                     plan.clusterPaths().withEdges(edges, relayed));
         }
 
@@ -228,12 +223,7 @@ final class RemoteEdgePlanner {
                 put(edge, selectors, null, null, new PlanReason(rule, there.records()));
                 return null;
             }
-            var punch =
-                    plain != null
-                            ? null
-                            : new AlternatePaths.HolePunchMappings(
-                                    Objects.requireNonNull(here.mapping()).payload(),
-                                    Objects.requireNonNull(there.mapping()).payload());
+            var punch = plain != null ? null : here.holePunchTo(there);
             boolean initiator = path.initiator().equals(self);
             var targets =
                     punch != null

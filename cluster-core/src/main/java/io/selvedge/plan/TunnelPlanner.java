@@ -14,7 +14,6 @@ import io.selvedge.replication.trust.View.Trusted;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -147,9 +146,7 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostNetworkSettings confi
         var punch =
                 plain != null
                         ? null
-                        : new AlternatePaths.HolePunchMappings(
-                                Objects.requireNonNull(here.mapping()).payload(),
-                                Objects.requireNonNull(there.mapping()).payload());
+                        : DirectPath.End.of(here).holePunchTo(DirectPath.End.of(there));
         records.addAll(path.reason().records());
         return peer(
                 peering.kind(),

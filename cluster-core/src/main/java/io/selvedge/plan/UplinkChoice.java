@@ -114,17 +114,8 @@ public record UplinkChoice(
             }
         }
         rules().forEach(each -> put(each, "uplinks are listed in the node's settings", ip));
-        return new Plan(
-                plan.self(),
-                plan.ownAddress(),
-                ip,
-                plan.filter(),
-                plan.cni(),
-                relay,
-                direct,
-                peers,
-                plan.cloud(),
-                plan.clusterPaths().withEdges(edges, relayedEdges));
+        return plan.withTunnels(
+                ip, relay, direct, peers, plan.clusterPaths().withEdges(edges, relayedEdges));
     }
 
     /**

@@ -7,9 +7,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordPublicKey;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -84,7 +82,7 @@ public record AllocationTable(
     public AllocationTable withPods(String uid, Collection<Cidr> cidrs, boolean fromPool) {
         var more = pods;
         var own = new TreeSet<>(podsByUid.getOrDefault(uid, new TreeSet<>()));
-        for (var cidr : outermost(cidrs)) {
+        for (var cidr : Cidr.widest(cidrs)) {
             if (overlapping(more, cidr) != null) {
                 throw new IllegalArgumentException(
                         "pod CIDR " + cidr + " overlaps a CIDR that is already allocated");
@@ -225,17 +223,6 @@ public record AllocationTable(
             overlappingPods.put(within.getKey(), within.getValue());
         }
         return overlappingPods;
-    }
-
-    /** Returns the given CIDRs in order, without any CIDR that is contained in another. */
-    public static List<Cidr> outermost(Collection<Cidr> cidrs) {
-        var outermost = new ArrayList<Cidr>();
-        for (var cidr : new TreeSet<>(cidrs)) {
-            if (outermost.isEmpty() || !outermost.getLast().contains(cidr)) {
-                outermost.add(cidr);
-            }
-        }
-        return outermost;
     }
 
     private static @Nullable Cidr overlapping(PSortedMap<Cidr, PodCidrOwner> pods, Cidr cidr) {

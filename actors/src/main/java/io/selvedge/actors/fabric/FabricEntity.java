@@ -241,7 +241,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
             builder.emit(new NodeAdmitted(lost.name(), uid, founded.revision()));
         }
         restoreAllocation(builder, allocations, uid, lost.had().fabricAddress());
-        for (var pods : AllocationTable.outermost(lost.had().podCidrs())) {
+        for (var pods : Cidr.widest(lost.had().podCidrs())) {
             if (allocations.overlappingPods(pods).isEmpty() && isInPool(founded, pods)) {
                 builder.emit(new PodsGiven(uid, pods));
             }

@@ -119,7 +119,7 @@ final class NodeAllocator {
                             + " register unique keys for it")
                     .formatted(claim.name());
         }
-        for (var cidr : AllocationTable.outermost(claim.podCidrs())) {
+        for (var cidr : Cidr.widest(claim.podCidrs())) {
             for (var overlap : allocations.overlappingPods(cidr).entrySet()) {
                 if (!overlap.getValue().uid().equals(uid)) {
                     return ("pod CIDR %s of node %s overlaps %s of node %s; choose a pod"
@@ -157,7 +157,7 @@ final class NodeAllocator {
      */
     private SortedSet<Cidr> fromManifest() {
         var own = allocations.podsOf(uid, true);
-        var requested = new TreeSet<>(AllocationTable.outermost(claim.podCidrs()));
+        var requested = Cidr.widest(claim.podCidrs());
         requested.removeIf(cidr -> own.stream().anyMatch(given -> given.contains(cidr)));
         if (!requested.equals(allocations.podsOf(uid, false))) {
             events.add(new PodsClaimed(uid, version, requested));

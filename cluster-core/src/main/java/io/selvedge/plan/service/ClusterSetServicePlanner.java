@@ -8,8 +8,6 @@ import io.selvedge.model.ServiceSpec.TopologyLevel;
 import io.selvedge.replication.service.ClusterSetService;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,24 +50,14 @@ public final class ClusterSetServicePlanner {
                     default -> List.of(TopologyLevel.ZONE, TopologyLevel.ALL);
                 };
         var spec =
-                new ServiceSpec(
-                        derived.namespace(),
-                        derived.name(),
-                        derived.clusterIps(),
-                        ports,
+                GlobalServicePlanner.derivedSpec(
+                        derived.withFrontend(derived.clusterIps(), ports),
                         service.affinitySeconds(),
                         nearness.isEmpty()
                                 ? ServiceSpec.Distribution.EVEN
                                 : ServiceSpec.Distribution.NEAREST,
-                        new TreeSet<>(),
-                        new ServiceSpec.Options(
-                                new TreeMap<>(),
-                                nearness,
-                                service.internalLocal(),
-                                false,
-                                false,
-                                "",
-                                false));
+                        nearness,
+                        service.internalLocal());
         return new ServicePlanner(
                 spec.withExport(service.oldest()), candidates, endpoints.locality());
     }

@@ -47,23 +47,32 @@ public final class GlobalServicePlanner {
                         ? ServiceSpec.tombstone("", "")
                         : local;
         var spec =
-                new ServiceSpec(
-                        derived.namespace(),
-                        derived.name(),
-                        derived.clusterIps(),
-                        ports,
+                derivedSpec(
+                        derived.withFrontend(derived.clusterIps(), ports),
                         service.affinitySeconds(),
                         policy.distribution(),
-                        new TreeSet<>(),
-                        new ServiceSpec.Options(
-                                new TreeMap<>(),
-                                policy.options().nearness(),
-                                policy.options().internalLocal(),
-                                false,
-                                false,
-                                "",
-                                false));
+                        policy.options().nearness(),
+                        policy.options().internalLocal());
         return new ServicePlanner(spec, candidates, endpoints.locality());
+    }
+
+    /** Returns a Service that has the name, addresses and ports of another, and these policies. */
+    static ServiceSpec derivedSpec(
+            ServiceSpec frontend,
+            int affinitySeconds,
+            ServiceSpec.Distribution distribution,
+            List<ServiceSpec.TopologyLevel> nearness,
+            boolean internalLocal) {
+        return new ServiceSpec(
+                frontend.namespace(),
+                frontend.name(),
+                frontend.clusterIps(),
+                frontend.ports(),
+                affinitySeconds,
+                distribution,
+                new TreeSet<>(),
+                new ServiceSpec.Options(
+                        new TreeMap<>(), nearness, internalLocal, false, false, "", false));
     }
 
     /**

@@ -10,14 +10,12 @@ import io.selvedge.plan.service.DnsRankedEndpoint;
 import io.selvedge.plan.service.GlobalServicePlanner;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.plan.service.ServiceFrontendPlanner;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,8 +30,6 @@ final class ServiceDirectory {
      * up once for each of its pod names.
      */
     private static final int CACHE_SIZE = 8;
-
-    private static final Pattern ZEROS = Pattern.compile("(^|:)0(:0)+(:|$)");
 
     private final ServiceDnsSnapshot facts;
     private final Map<String, Entry> cache = new HashMap<>();
@@ -102,25 +98,8 @@ final class ServiceDirectory {
      * except that the label never ends with a dash.
      */
     private static String dashed(IpAddress address) {
-        var text = address.toString();
-        if (!address.isV6()) {
-            return text.replace('.', '-');
-        }
-        var zeros =
-                ZEROS.matcher(text)
-                        .results()
-                        .max(
-                                Comparator.comparingLong(run ->
-                                        run.group().chars().filter(each -> each == '0').count()));
-        var shortened =
-                zeros.map(run ->
-                                text.substring(0, run.start())
-                                        + "::"
-                                        + (run.end() == text.length()
-                                                ? "0"
-                                                : text.substring(run.end())))
-                        .orElse(text);
-        return shortened.replace(':', '-');
+        var text = address.toCanonicalString();
+        return (text.endsWith(":") ? text + "0" : text).replace('.', '-').replace(':', '-');
     }
 
     @Nullable Entry find(String namespace, String name) {

@@ -17,7 +17,6 @@ import io.selvedge.model.ServiceSpec;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,14 +25,14 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the desired Kubernetes objects of global services. A field whose value is null must be
- * absent from the live object. No metadata is copied from another cluster.
+ * absent from the live object. No metadata is copied from another cluster. Addresses have their
+ * canonical form, because the EndpointSlice API rejects other forms.
  */
 final class ImportObjects {
     static final String SERVICE_NAME_LABEL = "kubernetes.io/service-name";
@@ -46,8 +45,6 @@ final class ImportObjects {
     private static final int MAX_ENDPOINTS = 5_000;
     private static final int MAX_PORTS = 1_000;
     private static final int MAX_MESSAGE_LENGTH = 32_768;
-
-    private static final Pattern ZERO_GROUPS = Pattern.compile("(^|:)0(:0)+(:|$)");
 
     private ImportObjects() {}
 
@@ -133,7 +130,7 @@ final class ImportObjects {
                 var endpoints = slice.putArray("endpoints");
                 for (var address : addresses) {
                     var endpoint = endpoints.addObject();
-                    endpoint.putArray("addresses").add(text(address));
+                    endpoint.putArray("addresses").add(address.toCanonicalString());
                     endpoint.putObject("conditions").put("ready", true);
                 }
             }
@@ -190,7 +187,7 @@ final class ImportObjects {
             ArrayNode endpoints, Exporter exporter, List<IpAddress> addresses) {
         var endpoint = endpoints.addObject().put("cluster", exporter.cluster());
         var texts = endpoint.putArray("addresses");
-        addresses.stream().distinct().forEach(address -> texts.add(text(address)));
+        addresses.stream().distinct().forEach(address -> texts.add(address.toCanonicalString()));
         return endpoint.put("zone", orNull(exporter.zone()))
                 .put("region", orNull(exporter.region()));
     }
@@ -333,19 +330,6 @@ final class ImportObjects {
         return imported.isEmpty()
                 ? service
                 : new ImportKey(ImportKind.SERVICE_IMPORT, service.namespace(), imported);
-    }
-
-    /** Formats an address as in RFC 5952, because the EndpointSlice API rejects other forms. */
-    static String text(IpAddress address) {
-        var text = address.toString();
-        return ZERO_GROUPS
-                .matcher(text)
-                .results()
-                .max(
-                        Comparator.comparingLong(
-                                run -> run.group().chars().filter(each -> each == '0').count()))
-                .map(run -> text.substring(0, run.start()) + "::" + text.substring(run.end()))
-                .orElse(text);
     }
 
     static @Nullable String orNull(String text) {

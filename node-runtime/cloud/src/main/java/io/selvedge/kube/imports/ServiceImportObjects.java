@@ -64,7 +64,7 @@ final class ServiceImportObjects {
         var properties = service.properties();
         spec.put("type", properties.headless() ? "Headless" : "ClusterSetIP");
         var ips = spec.putArray("ips");
-        service.ips().forEach(address -> ips.add(ImportObjects.text(address)));
+        service.ips().forEach(address -> ips.add(address.toCanonicalString()));
         var families = spec.putArray("ipFamilies");
         service.families().forEach(family -> families.add(family.apiName()));
         putPortsAndPolicy(spec, properties);
@@ -173,7 +173,7 @@ final class ServiceImportObjects {
                             .put("nodeName", ImportObjects.orNull(endpoint.location().node()))
                             .put("zone", ImportObjects.orNull(endpoint.location().zone()));
             putHints(item, service.properties(), endpoint.location());
-            item.putArray("addresses").add(ImportObjects.text(endpoint.address()));
+            item.putArray("addresses").add(endpoint.address().toCanonicalString());
             item.putObject("conditions")
                     .put("ready", endpoint.ready())
                     .put("serving", endpoint.serving());
