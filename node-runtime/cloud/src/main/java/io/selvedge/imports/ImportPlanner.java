@@ -3,9 +3,6 @@
 package io.selvedge.imports;
 
 import io.selvedge.imports.DerivedService.Backend;
-import io.selvedge.imports.ImportedService.Problem;
-import io.selvedge.model.DerivedServiceNames;
-import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.DnsFallbackPlan;
@@ -14,7 +11,6 @@ import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.service.GlobalService;
 import io.selvedge.replication.service.TrustedServices;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -309,10 +305,7 @@ public final class ImportPlanner {
             @Nullable ServiceSpec local,
             List<EndpointCandidate> working,
             ImportInputs now) {
-        var problem =
-                local == null || !local.options().global()
-                        ? null
-                        : exportProblem(local, working, now);
+        var problem = GlobalImportPlanner.exportProblem(local, working, now);
         exportProblems.compute(id, (_, _) -> problem == null ? null : problem.message());
         var merged = now.imported.get(id, local);
         if (merged != null && merged.exporters().getLast().isRemote()) {
@@ -345,58 +338,11 @@ public final class ImportPlanner {
                 overLimit.add(id);
             }
         });
-        return new ImportedService(
-                merged.namespace(),
-                merged.name(),
-                merged.isHeadless(),
-                merged.ports(),
-                merged.exporters().stream()
-                        .map(now::describe)
-                        .sorted(Comparator.comparing(ImportedService.Exporter::cluster))
-                        .toList(),
-                merged.conflicts().stream()
-                        .map(each ->
-                                new Problem(
-                                        each.kind() == GlobalService.Conflict.Kind.TYPE
-                                                ? "TypeConflict"
-                                                : "PortConflict",
-                                        each.message()))
-                        .toList(),
-                derived,
-                problem);
+        return new GlobalImportPlanner(merged, now).plan(derived, problem);
     }
 
     private static ServiceSpec.Pod pod(EndpointCandidate endpoint) {
         return new ServiceSpec.Pod(
                 null, endpoint.pod().name(), endpoint.address(), endpoint.pod().more());
-    }
-
-    private static @Nullable Problem exportProblem(
-            ServiceSpec local, List<EndpointCandidate> working, ImportInputs now) {
-        var clusterSet = now.clusterSet;
-        var subject =
-                "Service %s has the label fabedge.io/global-service, but ".formatted(local.id());
-        if (!ExportedService.isGlobal(local)) {
-            return new Problem(
-                    "Unsupported",
-                    subject
-                            + (DerivedServiceNames.isDerived(local.name())
-                                    ? "its name is reserved for derived Services: remove the label"
-                                    : "an ExternalName Service cannot be global: remove the label"));
-        }
-        var own = clusterSet.own();
-        if (own == null || own.profile() == null) {
-            return null;
-        }
-        if (!own.admission().mayExport(local.namespace())) {
-            return new Problem(
-                    "NamespaceNotPermitted",
-                    subject
-                            + ("cluster %s may not export from that namespace: add the namespace to"
-                                            + " spec.exportNamespaces of its Cluster object on the host cluster %s")
-                                    .formatted(own.name(), clusterSet.host()));
-        }
-        var unshared = now.sharingProblem(working);
-        return unshared == null ? null : new Problem("NoSharedEndpoints", subject + unshared);
     }
 }
