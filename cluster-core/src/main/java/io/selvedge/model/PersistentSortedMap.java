@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * stage that remembers its last input can therefore process only what has changed. Values must not
  * be null. The implementation is an AVL tree.
  */
-@SuppressWarnings("JdkObsolete") // it replaces unmodifiable sorted maps
+@SuppressWarnings("JdkObsolete") // the model declares its maps as SortedMap, not NavigableMap
 public final class PersistentSortedMap<V> extends AbstractMap<String, V>
         implements SortedMap<String, V> {
     private final @Nullable Tree<V> root;
@@ -135,7 +135,7 @@ public final class PersistentSortedMap<V> extends AbstractMap<String, V>
      * time is linear if neither map was derived from the other or from a common version.
      */
     @SuppressWarnings("ReferenceEquality") // versions share their unchanged subtrees
-    public List<String> changedKeys(PersistentSortedMap<V> earlier) {
+    public List<String> changedKeys(PersistentSortedMap<?> earlier) {
         var keys = new ArrayList<String>();
         var now = new Cursor<>(root);
         var then = new Cursor<>(earlier.root);
@@ -317,10 +317,9 @@ public final class PersistentSortedMap<V> extends AbstractMap<String, V>
     }
 
     @Override
-    @SuppressWarnings("unchecked") // the values are only compared
     public boolean equals(@Nullable Object other) {
         return other instanceof PersistentSortedMap<?> that
-                ? size() == that.size() && changedKeys((PersistentSortedMap<V>) that).isEmpty()
+                ? size() == that.size() && changedKeys(that).isEmpty()
                 : super.equals(other);
     }
 

@@ -49,7 +49,6 @@ class AuditIT {
     private static final Duration LONG_TIMEOUT = Duration.ofSeconds(90);
     private static final List<String> EDGES = List.of("edge1", "edge2", "edge3", "edge4");
 
-    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static LabUnderTest fabric;
 
     @TempDir private static Path directory = Path.of("");

@@ -54,7 +54,6 @@ class ClusterPathsIT {
     private static final ProgressPrinter PROGRESS = new ProgressPrinter(System.out);
     private static final LabSession SESSION = LabSession.of("cpaths", PROGRESS);
 
-    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static MultiClusterLab lab;
 
     @TempDir private static Path directory = Path.of("");

@@ -42,10 +42,8 @@ class ConsoleIT {
     private static final int MAX_LINK_ATTEMPTS = 30;
     private static final String PARTITION = ".diagram .frame.partition";
 
-    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static LabUnderTest fabric;
 
-    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static Browser browser;
 
     @TempDir private static Path directory = Path.of("");

@@ -45,7 +45,6 @@ class DualStackIT {
 
     @TempDir private static Path directory = Path.of("");
 
-    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static LabUnderTest fabric;
 
     @BeforeAll

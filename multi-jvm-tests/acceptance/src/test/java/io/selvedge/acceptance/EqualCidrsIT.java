@@ -58,7 +58,6 @@ class EqualCidrsIT {
     private static final ProgressPrinter PROGRESS = new ProgressPrinter(System.out);
     private static final LabSession SESSION = LabSession.of("equal", PROGRESS);
 
-    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static MultiClusterLab lab;
 
     /** Checks the packets from the pod of one cluster to the pod of another. */

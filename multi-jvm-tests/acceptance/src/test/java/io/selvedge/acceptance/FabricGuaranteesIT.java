@@ -45,7 +45,6 @@ class FabricGuaranteesIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long MAX_RESIDENT_MIB = 200;
 
-    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static LabUnderTest fabric;
 
     @TempDir private Path directory = Path.of("");

@@ -38,7 +38,6 @@ abstract class HostileHost {
 
     static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     LabUnderTest fabric;
 
     /**

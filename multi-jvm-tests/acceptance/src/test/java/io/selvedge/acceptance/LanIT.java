@@ -53,7 +53,6 @@ class LanIT {
 
     @TempDir private Path directory = Path.of("");
 
-    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static LabUnderTest fabric;
 
     @BeforeAll

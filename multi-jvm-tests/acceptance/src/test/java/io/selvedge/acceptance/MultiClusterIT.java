@@ -52,7 +52,6 @@ class MultiClusterIT {
     private static final ProgressPrinter PROGRESS = new ProgressPrinter(System.out);
     private static final LabSession SESSION = LabSession.of("mc", PROGRESS);
 
-    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static MultiClusterLab lab;
 
     private static boolean joined;

@@ -64,7 +64,6 @@ class NetworkPolicyIT {
 
     @TempDir private static Path directory = Path.of("");
 
-    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static LabUnderTest fabric;
 
     @BeforeAll

@@ -72,7 +72,6 @@ class RemoteEdgesIT {
     private static final ProgressPrinter PROGRESS = new ProgressPrinter(System.out);
     private static final LabSession SESSION = LabSession.of("redge", PROGRESS);
 
-    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static MultiClusterLab lab;
 
     @TempDir private Path directory = Path.of("");

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -37,8 +38,18 @@ class ServiceExportIT {
     private static final ProgressPrinter PROGRESS = new ProgressPrinter(System.out);
     private static final LabSession SESSION = LabSession.of("svcex", PROGRESS);
 
-    @SuppressWarnings("NullAway.Init") // initialized first by the only test
     private MultiClusterLab lab;
+
+    @BeforeEach
+    void up() {
+        SESSION.down();
+        lab =
+                SESSION.upClusters(
+                        LabUnderTest.checkout().resolve("examples/multi-cluster"), START_TIMEOUT);
+        lab.awaitHealthy(START_TIMEOUT);
+        lab.members().forEach(member -> PROGRESS.print(lab.join(member, TIMEOUT)));
+        lab.awaitConnected(TIMEOUT);
+    }
 
     @AfterAll
     static void down() {
@@ -47,13 +58,6 @@ class ServiceExportIT {
 
     @Test
     void servesExportsDuringPartitionsUntilTheyAreDeleted() {
-        SESSION.down();
-        lab =
-                SESSION.upClusters(
-                        LabUnderTest.checkout().resolve("examples/multi-cluster"), START_TIMEOUT);
-        lab.awaitHealthy(START_TIMEOUT);
-        lab.members().forEach(member -> PROGRESS.print(lab.join(member, TIMEOUT)));
-        lab.awaitConnected(TIMEOUT);
         var beijing = export("beijing", "bj-cloud", "v1beta1", 80);
         var suzhou = export("suzhou", "sz-cloud", "v1alpha1", 81);
 

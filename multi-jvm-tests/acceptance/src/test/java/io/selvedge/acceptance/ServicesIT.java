@@ -55,7 +55,6 @@ class ServicesIT {
 
     @TempDir private Path directory = Path.of("");
 
-    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static LabUnderTest fabric;
 
     @BeforeAll

@@ -50,7 +50,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("kernel")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@SuppressWarnings("NullAway.Init") // The nodes are created in setUp.
 class TranslationNetnsIT {
     private static final OverlayCluster MEMBER = OverlayCluster.EQUAL_IPV6_FABRIC;
     private static final OverlayCluster FLANNEL = OverlayCluster.EQUAL_FLANNEL;

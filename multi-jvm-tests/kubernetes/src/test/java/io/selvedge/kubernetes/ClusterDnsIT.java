@@ -41,10 +41,8 @@ class ClusterDnsIT {
      * Only checks that Kubernetes is available. These tests only send queries, so they need no
      * reset after a failure.
      */
-    @SuppressWarnings("UnnecessaryMethodReference") // the method reference hides the extension's
-    // other callbacks
     @RegisterExtension
-    static final BeforeAllCallback KUBERNETES = new KubernetesServer()::beforeAll;
+    static final BeforeAllCallback KUBERNETES = KubernetesServer.availabilityCheck();
 
     private static final Path RESOURCES =
             Path.of("src/test/resources/io/selvedge/kubernetes/names");
@@ -54,7 +52,6 @@ class ClusterDnsIT {
     private static final LabSession SESSION =
             LabSession.of("names", new ProgressPrinter(System.out)).withKubernetes();
 
-    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static Lab lab;
 
     @BeforeAll

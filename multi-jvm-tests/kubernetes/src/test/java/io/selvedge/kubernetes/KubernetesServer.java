@@ -48,6 +48,14 @@ public final class KubernetesServer extends FixtureResetExtension implements Bef
         record Skipped(String reason) implements StartResult {}
     }
 
+    /**
+     * Returns an extension that only skips a test class if the host cannot run a control plane. It
+     * resets nothing after a failed test.
+     */
+    public static BeforeAllCallback availabilityCheck() {
+        return context -> new KubernetesServer().beforeAll(context);
+    }
+
     @Override
     public void beforeAll(ExtensionContext context) throws IOException {
         var start =

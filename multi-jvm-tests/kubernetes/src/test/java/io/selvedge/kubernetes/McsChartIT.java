@@ -20,9 +20,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("kubernetes")
 class McsChartIT {
     /** Only checks that a control plane can run on this host. The tests start their own. */
-    @SuppressWarnings("UnnecessaryMethodReference") // hides the extension's other callbacks
     @RegisterExtension
-    static final BeforeAllCallback KUBERNETES = new KubernetesServer()::beforeAll;
+    static final BeforeAllCallback KUBERNETES = KubernetesServer.availabilityCheck();
 
     private static final String EXPORTS = "crd/serviceexports.multicluster.x-k8s.io";
     private static final String IMPORTS = "crd/serviceimports.multicluster.x-k8s.io";

@@ -31,9 +31,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("kubernetes")
 class MultiClusterKubernetesIT {
     /** Only checks that Kubernetes is available. */
-    @SuppressWarnings("UnnecessaryMethodReference") // hides the extension's other callbacks
     @RegisterExtension
-    static final BeforeAllCallback KUBERNETES = new KubernetesServer()::beforeAll;
+    static final BeforeAllCallback KUBERNETES = KubernetesServer.availabilityCheck();
 
     private static final Path MANIFESTS =
             Path.of("src/test/resources/io/selvedge/kubernetes/clusters");

@@ -30,9 +30,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("kubernetes")
 class SingleNodeMemberIT {
     /** Only checks that Kubernetes is available. */
-    @SuppressWarnings("UnnecessaryMethodReference") // hides the extension's other callbacks
     @RegisterExtension
-    static final BeforeAllCallback KUBERNETES = new KubernetesServer()::beforeAll;
+    static final BeforeAllCallback KUBERNETES = KubernetesServer.availabilityCheck();
 
     private static final Path MANIFESTS = Path.of("../../examples/single-node");
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
