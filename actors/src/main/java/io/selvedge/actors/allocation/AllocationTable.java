@@ -226,12 +226,7 @@ public record AllocationTable(
     }
 
     private static @Nullable Cidr overlapping(PSortedMap<Cidr, PodCidrOwner> pods, Cidr cidr) {
-        var before = pods.floorKey(cidr);
-        if (before != null && before.overlaps(cidr)) {
-            return before;
-        }
-        var after = pods.ceilingKey(cidr);
-        return after != null && after.overlaps(cidr) ? after : null;
+        return cidr.overlapIn(pods.navigableKeySet());
     }
 
     private static Cidr lastAddress(Cidr cidr) {
