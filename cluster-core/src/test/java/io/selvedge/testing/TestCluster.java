@@ -9,6 +9,7 @@ import io.selvedge.model.ClusterMembership;
 import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.IpFamily;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
@@ -29,15 +30,27 @@ import java.util.stream.Stream;
  * Builds the signed records with which one cluster takes part in a cluster set. Cluster number
  * {@code n} has the pod CIDR {@code 10.(100+n).0.0/16}. Its first /24 belongs to the connector
  * {@code cloud1}, and its second /24 to the edge {@code edge1}. All clusters have the same Service
- * and fabric CIDRs.
+ * and fabric CIDRs. The IPv6 pod CIDR is {@code fd00:(100+n)::/48}, with a /64 for each node.
+ *
+ * @param families the IP families of the pods and the Services
  */
-public record TestCluster(String name, int number) {
+public record TestCluster(String name, int number, List<IpFamily> families) {
     public static final TestCluster BEIJING = new TestCluster("beijing", 0);
     public static final TestCluster SHANGHAI = new TestCluster("shanghai", 1);
     public static final TestCluster SUZHOU = new TestCluster("suzhou", 2);
 
     private static final Cidr SERVICES = Cidr.parse("10.96.0.0/16");
+    private static final Cidr SERVICES_V6 = Cidr.parse("fd00:96::/112");
     private static final Cidr FABRIC = Cidr.parse("100.71.0.0/16");
+
+    /** Creates an IPv4 cluster. */
+    public TestCluster(String name, int number) {
+        this(name, number, List.of(IpFamily.IPV4));
+    }
+
+    public TestCluster withFamilies(IpFamily... others) {
+        return new TestCluster(name, number, List.of(others));
+    }
 
     public RecordSigner root() {
         return TestKeys.signer(100 + 5 * number);
@@ -64,6 +77,20 @@ public record TestCluster(String name, int number) {
         return podCidr().block(24, node);
     }
 
+    public Cidr podCidrV6() {
+        return Cidr.parse("fd00:%d::/48".formatted(100 + number));
+    }
+
+    public Cidr podsV6(int node) {
+        return podCidrV6().block(64, node);
+    }
+
+    private SortedSet<Cidr> ofFamilies(Cidr v4, Cidr v6) {
+        var cidrs = setOf(v4, v6);
+        cidrs.removeIf(cidr -> !families.contains(IpFamily.of(cidr.base())));
+        return cidrs;
+    }
+
     public IpAddress publicAddress() {
         return IpAddress.parse("198.51.100." + (10 + number));
     }
@@ -76,7 +103,7 @@ public record TestCluster(String name, int number) {
         return new ClusterAdmission(
                 name,
                 root().key(),
-                setOf(podCidr()),
+                ofFamilies(podCidr(), podCidrV6()),
                 setOf(SERVICES, FABRIC),
                 ClusterAdmission.CONTROL_RANGE.block(ClusterAdmission.CONTROL_LENGTH, number),
                 setOf(),
@@ -100,9 +127,9 @@ public record TestCluster(String name, int number) {
                 new TreeMap<>(
                         Map.of(
                                 ClusterAdmission.CLOUD_MEMBER,
-                                setOf(pods(0)),
+                                ofFamilies(pods(0), podsV6(0)),
                                 "edge1",
-                                setOf(edgePods))),
+                                ofFamilies(edgePods, podsV6(1)))),
                 false);
     }
 
@@ -148,8 +175,8 @@ public record TestCluster(String name, int number) {
         var settings =
                 new Payload.FabricSettings(
                         name,
-                        setOf(podCidr()),
-                        setOf(SERVICES),
+                        ofFamilies(podCidr(), podCidrV6()),
+                        ofFamilies(SERVICES, SERVICES_V6),
                         FABRIC,
                         new TreeMap<>(Map.of(subject(0), List.of(publicAddress()))),
                         1400);
@@ -192,7 +219,7 @@ public record TestCluster(String name, int number) {
                         "",
                         "",
                         FABRIC.address(10L + node),
-                        setOf(pods(node)),
+                        ofFamilies(pods(node), podsV6(node)),
                         List.of(),
                         communities,
                         new TreeSet<>(),

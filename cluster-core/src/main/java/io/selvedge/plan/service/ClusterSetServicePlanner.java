@@ -6,8 +6,10 @@ import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.TopologyLevel;
 import io.selvedge.replication.service.ClusterSetService;
+import io.selvedge.replication.service.GlobalService.Exporter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +39,7 @@ public final class ClusterSetServicePlanner {
         var ports = service.ports();
         var candidates = new ArrayList<EndpointCandidate>();
         for (var exporter : service.exporters()) {
-            for (var each : endpoints.of(exporter, ports)) {
+            for (var each : endpointsOf(exporter, ports)) {
                 var traits = each.pod().traits().withHints(List.of(), List.of());
                 candidates.add(each.exportedBy(exporter, each.pod().withTraits(traits)));
             }
@@ -62,6 +64,12 @@ public final class ClusterSetServicePlanner {
                 spec.withExport(service.oldest()), candidates, endpoints.locality());
     }
 
+    private List<EndpointCandidate> endpointsOf(Exporter exporter, Set<ServiceSpec.Port> ports) {
+        return endpoints.of(exporter, ports).stream()
+                .filter(each -> ClusterSetService.hasFamily(exporter, each.address()))
+                .toList();
+    }
+
     /**
      * Returns the endpoints of all clusters in the order for DNS answers, with their target ports
      * for the merged ports. Remote endpoints that this node may not reach are not published.
@@ -72,7 +80,7 @@ public final class ClusterSetServicePlanner {
             dnsEndpoints =
                     service.exporters().stream()
                             .flatMap(exporter ->
-                                    endpoints.of(exporter, ports).stream()
+                                    endpointsOf(exporter, ports).stream()
                                             .map(each ->
                                                     endpoints.rank(each, exporter.spec(), false)))
                             .sorted(DnsRankedEndpoint.ORDER)

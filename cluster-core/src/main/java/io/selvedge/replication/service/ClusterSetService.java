@@ -124,11 +124,24 @@ public record ClusterSetService(List<Exporter> exporters) {
     }
 
     /**
-     * Returns the endpoints of all exporters. {@link ClusterEndpoint#target} leads each port only
-     * to the clusters that have its protocol and number.
+     * Returns the endpoints of all exporters that their {@link #hasFamily IP families} permit.
+     * {@link ClusterEndpoint#target} leads each port only to the clusters that have its protocol
+     * and number.
      */
     public List<ClusterEndpoint> endpoints() {
-        return exporters.stream().flatMap(each -> each.endpoints().stream()).toList();
+        return exporters.stream()
+                .flatMap(each -> each.endpoints().stream())
+                .filter(each -> hasFamily(each.exporter(), each.address()))
+                .toList();
+    }
+
+    /**
+     * Returns whether an exporter's Service has the IP family of an address. A single-stack Service
+     * can have endpoints of the other family, because a node that adds a pod during an outage
+     * reports all addresses of that pod.
+     */
+    public static boolean hasFamily(Exporter exporter, IpAddress address) {
+        return exportOf(exporter).families().contains(IpFamily.of(address));
     }
 
     /** Returns the ports of {@link #appProtocols}. */

@@ -5,6 +5,7 @@ package io.selvedge.plan.service;
 import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.ServiceSpec;
+import io.selvedge.testing.TestCluster;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -60,6 +61,24 @@ public final class ClusterSetFixture {
                         service.pods(),
                         null)
                 .withExport(export);
+    }
+
+    /**
+     * Returns the exported Service {@code shop/till} with the given IP families. It lists the IPv4
+     * and the IPv6 address of one pod on the edge, whatever these families are.
+     */
+    public static ServiceSpec withBothAddresses(TestCluster cluster, IpFamily... families) {
+        var v4 = GlobalServiceFixture.pod(cluster, GlobalServiceFixture.EDGE);
+        var address = cluster.podsV6(GlobalServiceFixture.EDGE).address(7);
+        var v6 = new ServiceSpec.Pod(v4.node(), v4.name(), address, v4.more());
+        var none = new TreeMap<String, String>();
+        return exported(
+                GlobalServiceFixture.till(v4, v6),
+                new ClusterSetExport(1, none, none, none, List.of(families), false, ""));
+    }
+
+    public static ServiceSpec asHeadless(ServiceSpec service) {
+        return service.withFrontend(List.of(), service.ports());
     }
 
     public static ServiceSpec withAffinity(ServiceSpec service, int seconds) {

@@ -2,8 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
+import static io.selvedge.model.IpFamily.IPV4;
+import static io.selvedge.model.IpFamily.IPV6;
 import static io.selvedge.plan.service.ClusterSetFixture.export;
 import static io.selvedge.plan.service.ClusterSetFixture.exported;
+import static io.selvedge.plan.service.ClusterSetFixture.withBothAddresses;
 import static io.selvedge.plan.service.GlobalServiceFixture.BERLIN;
 import static io.selvedge.plan.service.GlobalServiceFixture.CONNECTOR;
 import static io.selvedge.plan.service.GlobalServiceFixture.EDGE;
@@ -18,6 +21,7 @@ import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.DerivedServiceNames;
+import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec.Port;
 import io.selvedge.replication.service.TrustedExports;
 import java.util.List;
@@ -84,6 +88,26 @@ class ClusterSetServicePlannerTest {
 
         assertThat(backends(80)).containsExactly(IN_SHANGHAI, IN_SUZHOU);
         assertThat(backends(81)).containsExactly("10.100.1.7:8081");
+    }
+
+    @Test
+    void leadsEachIpFamilyOnlyToClustersThatExportIt() {
+        List.of(BEIJING, SHANGHAI, SUZHOU).forEach(each -> set.setFamilies(each, IPV4, IPV6));
+        var derived = service("shop", DERIVED, "10.96.0.9");
+        var addresses = List.of(IpAddress.parse("10.96.0.9"), IpAddress.parse("fd00:96::9"));
+        set.put(derived.withFrontend(addresses, derived.ports()));
+        set.put(withBothAddresses(BEIJING, IPV4));
+        set.export(SHANGHAI, withBothAddresses(SHANGHAI, IPV4));
+        set.export(SUZHOU, withBothAddresses(SUZHOU, IPV6, IPV4));
+
+        assertThat(frontends(DERIVED))
+                .map(each ->
+                        each.backends().stream()
+                                .map(backend -> backend.address().toCanonicalString())
+                                .toList())
+                .containsExactly(
+                        List.of("10.100.1.7", "10.101.1.7", "10.102.1.7"),
+                        List.of("fd00:102:0:1::7"));
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.ExportedEdge;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.IpFamily;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
@@ -85,6 +86,16 @@ public final class GlobalServiceFixture {
         stored.removeIf(each -> each.header().slot().equals(record.slot()));
         stored.add(record.decode().orElseThrow());
         view = view.update(Map.of(record.scope(), stored));
+    }
+
+    /** Changes the IP families of a cluster. */
+    public void setFamilies(TestCluster cluster, IpFamily... families) {
+        var changed = cluster.withFamilies(families);
+        if (cluster.equals(BEIJING)) {
+            changed.localRecords(BEIJING, COMMUNITY).forEach(this::replace);
+        }
+        replace(BEIJING.admit(changed.admission(COMMUNITY), ++sequence));
+        replace(changed.sign(changed.authority(), changed.profile(), ++sequence));
     }
 
     /** Publishes a record of a node of beijing about itself. */

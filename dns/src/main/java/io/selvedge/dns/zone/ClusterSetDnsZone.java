@@ -81,7 +81,11 @@ record ClusterSetDnsZone(ServiceDirectory directory) {
         }
         var addresses = clusterSetIps(service);
         if (!addresses.isEmpty()) {
-            return stable.addresses(
+            boolean hasFamily =
+                    addresses.stream()
+                            .anyMatch(each -> query.wants(each.isV6() ? DnsType.AAAA : DnsType.A));
+            var question = hasFamily ? stable : query;
+            return question.addresses(
                     "the name resolves to the ClusterSet IPs; run 'selvedge service %s/%s' to list their endpoints"
                             .formatted(service.namespace(), service.name()),
                     addresses);

@@ -2,7 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.dns.zone;
 
+import static io.selvedge.model.IpFamily.IPV4;
+import static io.selvedge.model.IpFamily.IPV6;
+import static io.selvedge.plan.service.ClusterSetFixture.asHeadless;
 import static io.selvedge.plan.service.ClusterSetFixture.exported;
+import static io.selvedge.plan.service.ClusterSetFixture.withBothAddresses;
 import static io.selvedge.plan.service.GlobalServiceFixture.BERLIN;
 import static io.selvedge.plan.service.GlobalServiceFixture.EDGE;
 import static io.selvedge.plan.service.GlobalServiceFixture.REMOTES;
@@ -24,7 +28,6 @@ import io.selvedge.dns.message.Rcode;
 import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.IpFamily;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.Port;
 import io.selvedge.plan.service.ClusterSetFixture;
@@ -61,7 +64,7 @@ class ClusterSetDnsZoneTest {
                 exported(
                         withPorts(till(), TCP, UDP),
                         new ClusterSetExport(
-                                2, none, none, none, List.of(IpFamily.IPV6), false, "")));
+                                2, none, none, none, List.of(IPV6), false, "")));
         assertThat(records(NAME, DnsType.AAAA)).containsExactly("30 " + IpAddress.parse("fd00::9"));
         assertThat(records(NAME, DnsType.SRV))
                 .containsExactly("1 0 100 42 " + NAME + ".")
@@ -132,6 +135,33 @@ class ClusterSetDnsZoneTest {
         assertThat(records("till-1.suzhou." + NAME, DnsType.A)).containsExactly("1 10.193.1.7");
         assertThat(records("suzhou.till.shop.svc.global", DnsType.A))
                 .containsExactly("1 10.193.1.7");
+    }
+
+    @Test
+    void missingIpFamilyHasTheShortTtl() {
+        set.export(SUZHOU, exported(till(pod(SUZHOU, EDGE)), 1));
+        set.put(service("shop", DerivedServiceNames.clusterSet("till"), "10.96.0.9"));
+
+        assertThat(records(NAME, DnsType.A)).containsExactly("30 10.96.0.9");
+        assertThat(ask(NAME, DnsType.AAAA).authority()).map(each -> each.ttl()).containsExactly(1);
+    }
+
+    @Test
+    void listsOnlyAddressesOfFamiliesThatAreExportedAndReachable() {
+        List.of(BEIJING, SHANGHAI, SUZHOU).forEach(each -> set.setFamilies(each, IPV4, IPV6));
+        set.export(SHANGHAI, asHeadless(withBothAddresses(SHANGHAI, IPV4)));
+        set.export(SUZHOU, asHeadless(withBothAddresses(SUZHOU, IPV4, IPV6)));
+        var v6 = "1 " + SUZHOU.podsV6(EDGE).address(7);
+
+        assertThat(records(NAME, DnsType.A)).containsExactly("1 10.101.1.7", "1 10.102.1.7");
+        assertThat(records(NAME, DnsType.AAAA)).containsExactly(v6);
+        assertThat(records("till-1.suzhou." + NAME, DnsType.AAAA)).containsExactly(v6);
+        assertThat(records("till-1.shanghai." + NAME, DnsType.AAAA)).isEmpty();
+        assertThat(records(NAME, DnsType.SRV)).hasSize(2);
+
+        set.setFamilies(BEIJING, IPV6);
+        assertThat(records(NAME, DnsType.A)).isEmpty();
+        assertThat(records(NAME, DnsType.AAAA)).containsExactly(v6);
     }
 
     @Test

@@ -52,7 +52,12 @@ final class ImportInputs {
     /** The last reported routes of all connectors, including those that are down. */
     final List<ClusterRoutes> reportedRoutes;
 
+    /** The IP families of the ClusterIPs; never empty. */
     final List<IpFamily> families;
+
+    /** The IP families of the ClusterIPs and the pods, which a headless import can use. */
+    final List<IpFamily> headlessFamilies;
+
     final long maxDerived;
     final ImportedServices imported;
     private final Map<String, List<Cidr>> reachableByCloud = new HashMap<>();
@@ -78,15 +83,13 @@ final class ImportInputs {
                         .flatMap(each -> each.connectors().keySet().stream())
                         .map(view::clusterRoutes)
                         .toList();
-        var served =
-                familiesOf(
-                        settings.stream()
-                                .flatMap(each -> each.serviceCidrs().stream())
-                                .map(Cidr::base));
-        this.families = served.isEmpty() ? List.of(IpFamily.IPV4) : served;
+        var serviceCidrs =
+                settings.stream().flatMap(each -> each.serviceCidrs().stream()).toList();
+        var podCidrs = settings.stream().flatMap(each -> each.clusterCidrs().stream());
+        this.families = familiesOrIpv4(serviceCidrs.stream());
+        this.headlessFamilies = familiesOrIpv4(Stream.concat(serviceCidrs.stream(), podCidrs));
         var sizes =
-                settings.stream()
-                        .flatMap(each -> each.serviceCidrs().stream())
+                serviceCidrs.stream()
                         .collect(
                                 Collectors.groupingBy(
                                         Cidr::isV6,
@@ -100,6 +103,11 @@ final class ImportInputs {
                         MAX_DERIVED_SERVICES,
                         sizes.values().stream().mapToLong(size -> size / 4).min().orElse(0));
         this.imported = new ImportedServices(view, facts.exports(), connectors);
+    }
+
+    private static List<IpFamily> familiesOrIpv4(Stream<Cidr> cidrs) {
+        var found = familiesOf(cidrs.map(Cidr::base));
+        return found.isEmpty() ? List.of(IpFamily.IPV4) : found;
     }
 
     private static List<IpFamily> familiesOf(Stream<IpAddress> addresses) {

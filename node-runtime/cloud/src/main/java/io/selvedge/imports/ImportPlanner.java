@@ -262,6 +262,7 @@ public final class ImportPlanner {
                 || !before.routes.equals(now.routes)
                 || !before.reportedRoutes.equals(now.reportedRoutes)
                 || !before.families.equals(now.families)
+                || !before.headlessFamilies.equals(now.headlessFamilies)
                 || !before.clusterSet.equals(now.clusterSet)) {
             ids.addAll(services.keySet());
             ids.addAll(imports.keySet());

@@ -80,8 +80,12 @@ record ServiceImportPlanner(
                         List.of());
     }
 
+    private List<IpFamily> supportedFamilies() {
+        return service.isHeadless() ? inputs.headlessFamilies : inputs.families;
+    }
+
     private List<IpFamily> commonFamilies() {
-        return inputs.families.stream().filter(service.families()::contains).toList();
+        return supportedFamilies().stream().filter(service.families()::contains).toList();
     }
 
     /**
@@ -120,7 +124,7 @@ record ServiceImportPlanner(
             return new Problem(
                     "IPFamilyNotSupported",
                     "no export has an IP family of this cluster: add %s to spec.ipFamilies of an exported Service"
-                            .formatted(inputs.families.getFirst().apiName()));
+                            .formatted(supportedFamilies().getFirst().apiName()));
         }
         if (service.isHeadless() || !ips.isEmpty()) {
             return null;

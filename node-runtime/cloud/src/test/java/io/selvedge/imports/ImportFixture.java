@@ -38,6 +38,7 @@ import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** The state of Shanghai's connector in a cluster set with Beijing and Suzhou, and its planner. */
 public final class ImportFixture {
@@ -95,13 +96,17 @@ public final class ImportFixture {
 
     /** Adds an IPv6 Service CIDR to the Fabric. */
     void makeDualStack() {
+        setCidrs(List.of(SHANGHAI.podCidr()), "10.96.0.0/16", "fd00:96::/112");
+    }
+
+    /** Replaces the pod CIDRs and the Service CIDRs of the Fabric. */
+    void setCidrs(List<Cidr> pods, String... serviceCidrs) {
         var self = SHANGHAI.subject(0);
         var settings =
                 new Payload.FabricSettings(
                         SHANGHAI.name(),
-                        new TreeSet<>(List.of(SHANGHAI.podCidr())),
-                        new TreeSet<>(
-                                List.of(Cidr.parse("10.96.0.0/16"), Cidr.parse("fd00:96::/112"))),
+                        new TreeSet<>(pods),
+                        new TreeSet<>(Stream.of(serviceCidrs).map(Cidr::parse).toList()),
                         Cidr.parse("100.71.0.0/16"),
                         new TreeMap<>(Map.of(self, List.of(SHANGHAI.publicAddress()))),
                         1400);
