@@ -52,6 +52,11 @@ public final class Bytes implements Comparable<Bytes> {
         return (long) LONGS.get(value, index);
     }
 
+    /** Appends the bytes to a buffer, which must have room for them. */
+    public void writeTo(ByteBuffer buffer) {
+        buffer.put(value);
+    }
+
     public byte[] toArray() {
         return value.clone();
     }

@@ -66,12 +66,15 @@ public record IndexEntry(
      * hash.
      */
     byte[] digestInput() {
-        return ByteBuffer.allocate(slotHash.size() + 16 + hash.size())
-                .put(slotHash.toArray())
-                .putLong(epoch)
-                .putLong(sequence)
-                .put(hash.toArray())
-                .array();
+        var buffer = ByteBuffer.allocate(slotHash.size() + 16 + hash.size());
+        writeDigestInput(buffer);
+        return buffer.array();
+    }
+
+    /** Appends the {@link #digestInput} to a buffer, without allocating memory. */
+    void writeDigestInput(ByteBuffer buffer) {
+        slotHash.writeTo(buffer);
+        hash.writeTo(buffer.putLong(epoch).putLong(sequence));
     }
 
     /** Orders entries by slot hash, and within a slot by descending record hash. */

@@ -6,6 +6,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Digests;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.record.Sha256;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -13,6 +14,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The sorted index entries of the records in one scope, with a cached digest. */
 public final class ScopeIndex {
+    /** The approximate number of entries that are passed to the hash function at once. */
+    private static final int BATCH_SIZE = 64;
+
+    /** An upper limit for the bytes of one entry: two SHA-256 hashes and a version. */
+    private static final int MAX_DIGEST_INPUT_SIZE = 80;
+
     private final Scope scope;
     private final long hash;
     private IndexEntry[] indexEntries;
@@ -95,11 +102,24 @@ public final class ScopeIndex {
      */
     public Bytes digest() {
         if (digest == null) {
-            var sum = Digests.sha256();
-            indexEntries().forEach(entry -> sum.update(entry.digestInput()));
-            digest = Sha256.truncated(sum);
+            digest = computeDigest();
         }
         return digest;
+    }
+
+    /** Hashes the entries in batches, because a scope of exports has thousands of them. */
+    private Bytes computeDigest() {
+        var sum = Digests.sha256();
+        var buffer = ByteBuffer.allocate(Math.min(size, BATCH_SIZE) * MAX_DIGEST_INPUT_SIZE);
+        for (int at = 0; at < size; at++) {
+            if (buffer.remaining() < MAX_DIGEST_INPUT_SIZE) {
+                sum.update(buffer.flip());
+                buffer.clear();
+            }
+            indexEntries[at].writeDigestInput(buffer);
+        }
+        sum.update(buffer.flip());
+        return Sha256.truncated(sum);
     }
 
     /**
