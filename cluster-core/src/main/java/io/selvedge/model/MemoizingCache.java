@@ -33,6 +33,11 @@ public final class MemoizingCache<I, O> {
         return result;
     }
 
+    /** Evicts the entry with the given name, if there is one. */
+    public void remove(String name) {
+        entries.remove(name);
+    }
+
     /** Evicts all entries except those with the given names. */
     public void retain(Set<String> names) {
         entries.keySet().retainAll(names);

@@ -6,12 +6,14 @@ import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
+import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.Subject;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
@@ -31,20 +33,42 @@ public final class AckedCommandCache {
      * The services of the last routing pass. Their commands are acknowledged, except for those of
      * the pending services, so the next pass needs to examine only these and the changed services.
      *
-     * @param context the other inputs on which the commands for services depend
+     * @param nodes the ids of the fabric's current nodes, by node name
+     * @param named the {@link FabricMemberIndex#named} entries of the directory
      */
     record RoutedServices(
-            PersistentSortedMap<ServiceIntent> parts, List<Object> context, Set<String> pending) {}
+            PersistentSortedMap<ServiceIntent> parts,
+            Map<String, Subject> nodes,
+            Map<String, EntityId> named,
+            Set<String> pending) {}
 
     /** Returns the parts that may need a command, or null if all must be examined. */
     @Nullable SortedSet<String> unsettledServices(
-            PersistentSortedMap<ServiceIntent> parts, List<Object> context) {
-        if (routedServices == null || !routedServices.context().equals(context)) {
+            PersistentSortedMap<ServiceIntent> parts,
+            Map<String, Subject> nodes,
+            Map<String, EntityId> named) {
+        if (routedServices == null
+                || !routedServices.nodes().equals(nodes)
+                || !routedServices.named().equals(named)) {
             return null;
         }
         var names = new TreeSet<>(parts.changedKeys(routedServices.parts()));
         names.addAll(routedServices.pending());
         return names;
+    }
+
+    /** Notes that a directory differs from an earlier directory only by some added entities. */
+    public void onDirectoryExtended(
+            FabricMemberIndex before, FabricMemberIndex after, Set<EntityId> added) {
+        var routed = routedServices;
+        if (routed != null && routed.named().equals(before.named())) {
+            added.stream()
+                    .filter(entity -> entity.kind() == EntityKind.SERVICE)
+                    .forEach(entity -> routed.pending().add(entity.id()));
+            routedServices =
+                    new RoutedServices(
+                            routed.parts(), routed.nodes(), after.named(), routed.pending());
+        }
     }
 
     void onRouted(RoutedServices services) {

@@ -152,9 +152,7 @@ public final class IntentRouter {
         var chunks =
                 MessageChunks.of(
                         FabricInventoryChange.between(
-                                known,
-                                intent,
-                                cache.unnamedServices(serviceParts.keySet(), digest, known)),
+                                known, intent, cache.unnamedServices(serviceParts, known)),
                         FabricInventoryChange::size,
                         chunkSize);
         boolean complete = chunks.size() <= 1;
@@ -298,10 +296,10 @@ public final class IntentRouter {
         RoutedCommands routes() {
             routeNodes();
             intent.communities().values().forEach(this::route);
-            var context = List.<Object>of(present, directory.named());
             var services =
                     Objects.requireNonNullElseGet(
-                            acked.unsettledServices(serviceParts, context), this::allServices);
+                            acked.unsettledServices(serviceParts, present, directory.named()),
+                            this::allServices);
             services.forEach(this::declareService);
             intent.clusterSet()
                     .records()
@@ -315,7 +313,8 @@ public final class IntentRouter {
             }
             services.forEach(name -> removeUndeclared(EntityKind.SERVICE, name, serviceParts));
             acked.onRouted(
-                    new AckedCommandCache.RoutedServices(serviceParts, context, pendingServices));
+                    new AckedCommandCache.RoutedServices(
+                            serviceParts, present, directory.named(), pendingServices));
             return new RoutedCommands(outgoing, problems);
         }
 

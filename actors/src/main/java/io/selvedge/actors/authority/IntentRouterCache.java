@@ -3,6 +3,7 @@
 package io.selvedge.actors.authority;
 
 import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.model.Intent;
@@ -17,7 +18,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -30,12 +30,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IntentRouterCache {
     private final MemoizingCache<PlacedService, ServiceSpec> specs = new MemoizingCache<>();
-    private final MemoizingCache<List<Object>, List<String>> unnamed = new MemoizingCache<>();
     private PersistentSortedMap<ServiceIntent> services = PersistentSortedMap.empty();
     private PersistentSortedMap<ServiceIntent> parts = PersistentSortedMap.empty();
-    private @Nullable SortedSet<String> partNames;
+    private @Nullable List<String> partNames;
     private @Nullable DigestInput last;
     private String digest = "";
+
+    /** The parts of {@link #checkedParts} that {@link #checkedNames} lacks. */
+    private final SortedSet<String> unnamed = new TreeSet<>();
+
+    private PersistentSortedMap<ServiceIntent> checkedParts = PersistentSortedMap.empty();
+    private Map<String, EntityId> checkedNames = Map.of();
 
     /**
      * The parts of the desired state (intent) that its digest covers. Services are represented only
@@ -44,7 +49,7 @@ public final class IntentRouterCache {
      * must not change.
      */
     private record DigestInput(
-            Intent intent, SortedMap<String, NodeKeys> keys, SortedSet<String> services) {}
+            Intent intent, SortedMap<String, NodeKeys> keys, List<String> services) {}
 
     /**
      * The cache key of a service spec: the service and the nodes that run its pods.
@@ -91,6 +96,7 @@ public final class IntentRouterCache {
             for (var name : names) {
                 if (parts.containsKey(name) != own.containsKey(name)) {
                     partNames = null;
+                    specs.remove(name);
                 }
                 next = next.with(name, own.get(name));
             }
@@ -100,25 +106,27 @@ public final class IntentRouterCache {
         return next;
     }
 
-    /**
-     * Returns the service parts that the directory does not list yet.
-     *
-     * @param digest the digest of the intent, which covers the names of the parts
-     */
-    List<String> unnamedServices(Set<String> names, String digest, FabricMemberIndex known) {
-        return unnamed.get(
-                "",
-                List.of(digest, known.named()),
-                () ->
-                        names.stream()
-                                .filter(name -> !known.isNamed(EntityKind.SERVICE, name))
-                                .toList());
+    /** Returns the service parts that the directory does not list yet. */
+    List<String> unnamedServices(PersistentSortedMap<ServiceIntent> now, FabricMemberIndex known) {
+        unnamed.addAll(
+                checkedNames.equals(known.named()) ? now.changedKeys(checkedParts) : now.keySet());
+        unnamed.removeIf(name -> !now.containsKey(name) || known.isNamed(EntityKind.SERVICE, name));
+        checkedParts = now;
+        checkedNames = known.named();
+        return List.copyOf(unnamed);
+    }
+
+    /** Notes that a directory differs from an earlier directory only by added entities. */
+    public void onDirectoryExtended(FabricMemberIndex before, FabricMemberIndex after) {
+        if (checkedNames.equals(before.named())) {
+            checkedNames = after.named();
+        }
     }
 
     /** Returns the digest that identifies the last {@link #split} intent and its node keys. */
     String digest(Intent intent, SortedMap<String, NodeKeys> keys) {
         if (partNames == null) {
-            partNames = new TreeSet<>(parts.keySet());
+            partNames = List.copyOf(parts.keySet());
         }
         var now =
                 new DigestInput(
@@ -129,7 +137,6 @@ public final class IntentRouterCache {
         if (!now.equals(last)) {
             digest = CanonicalTextEncoder.digest(now);
             last = now;
-            specs.retain(now.services());
         }
         return digest;
     }

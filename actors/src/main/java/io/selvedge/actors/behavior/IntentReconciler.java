@@ -7,6 +7,7 @@ import io.selvedge.actors.authority.AckedCommandCache;
 import io.selvedge.actors.authority.IntentRouter;
 import io.selvedge.actors.authority.IntentRouterCache;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
+import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
@@ -245,6 +246,12 @@ public final class IntentReconciler {
                 break;
             }
             changes++;
+            if (problems.isEmpty()
+                    && change.command() instanceof FabricCommand.Intend intend
+                    && intend.admitted().isEmpty()
+                    && intend.dismissed().isEmpty()) {
+                predictDirectory(intend);
+            }
         }
         acked.advance(changes);
         if (changes > 0) {
@@ -256,14 +263,28 @@ public final class IntentReconciler {
     }
 
     /**
-     * Reads the directory of the fabric's nodes from the Fabric entity, page by page. If the first
-     * page shows that the directory has not changed, returns the cached copy instead.
+     * Applies an accepted command to the cached directory, so that a new Service does not cause all
+     * names to be read and compared. The directory is still read if anything else has changed it.
+     */
+    private void predictDirectory(FabricCommand.Intend accepted)
+            throws NoReplyException, InterruptedException {
+        var next = known.after(accepted);
+        if (next.sameVersionAs(page(FabricMemberIndex.PageQuery.VERSION))) {
+            cache.onDirectoryExtended(known, next);
+            acked.onDirectoryExtended(known, next, accepted.named());
+            known = next;
+        }
+    }
+
+    /**
+     * Reads the directory of the fabric's nodes from the Fabric entity, page by page. If its
+     * version has not changed, returns the cached copy instead.
      */
     private FabricMemberIndex directory() throws NoReplyException, InterruptedException {
-        var read = page(FabricMemberIndex.PageQuery.FIRST);
-        if (known.sameVersionAs(read)) {
+        if (known.sameVersionAs(page(FabricMemberIndex.PageQuery.VERSION))) {
             return known;
         }
+        var read = page(FabricMemberIndex.PageQuery.FIRST);
         while (!read.isComplete()) {
             var page = page(read.next());
             read =

@@ -3,6 +3,7 @@
 package io.selvedge.actors.fabric;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.EntityQuery;
@@ -49,6 +50,9 @@ public record FabricMemberIndex(
      */
     public record PageQuery(String node, String entity) implements EntityQuery<FabricMemberIndex> {
         public static final PageQuery FIRST = new PageQuery("", "");
+
+        /** Requests a page without entries, which suffices for {@link #sameVersionAs}. */
+        public static final PageQuery VERSION = new PageQuery("\uffff", "\uffff");
 
         @Override
         public Class<FabricMemberIndex> result() {
@@ -99,6 +103,24 @@ public record FabricMemberIndex(
                 && digest.equals(other.digest)
                 && size == other.size
                 && cluster.equals(other.cluster);
+    }
+
+    /**
+     * Returns this directory as it is after the Fabric entity has accepted a command that changes
+     * no node. The caller must compare the result with the entity's current version.
+     */
+    public FabricMemberIndex after(FabricCommand.Intend command) {
+        var more = named;
+        for (var entity : command.named()) {
+            more = more.plus(entity.toString(), entity);
+        }
+        return new FabricMemberIndex(
+                cluster,
+                new IntentVersion(mandate.epoch(), mandate.revision() + 1),
+                command.whole() ? command.digest() : "",
+                members.size() + more.size(),
+                members,
+                more);
     }
 
     /** Returns whether a Community, service or membership was ever declared. */

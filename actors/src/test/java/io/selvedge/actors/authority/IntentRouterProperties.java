@@ -13,7 +13,7 @@ import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.ServiceSpec;
-import java.util.List;
+import io.selvedge.model.Subject;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
@@ -48,6 +48,7 @@ class IntentRouterProperties {
             var full = new IntentRouter(intent, new TreeMap<>());
             var command = intend(router, directory);
             assertThat(command).isEqualTo(intend(full, directory));
+            var before = directory;
             var named = directory.named();
             for (var entity : command.named()) {
                 named = named.plus(entity.toString(), entity);
@@ -60,13 +61,18 @@ class IntentRouterProperties {
                             named.size(),
                             directory.members(),
                             named);
+            if (random.nextBoolean()) {
+                cache.onDirectoryExtended(before, directory);
+                acked.onDirectoryExtended(before, directory, command.named());
+            }
             if (random.nextInt(20) == 0) {
                 acked.clear();
                 ackedInFull.clear();
             }
-            // No pass has this context, so all services are examined.
+            // No pass has these nodes, so all services are examined.
+            var unknown = Map.of("unknown", new Subject("a", "unknown"));
             ackedInFull.onRouted(
-                    new AckedCommandCache.RoutedServices(services, List.of(), Set.of()));
+                    new AckedCommandCache.RoutedServices(services, unknown, named, Set.of()));
 
             var routed = router.route(directory, acked);
 
@@ -76,6 +82,9 @@ class IntentRouterProperties {
                     acked.acknowledge(envelope);
                     ackedInFull.acknowledge(envelope);
                 }
+            }
+            if (random.nextInt(20) == 0) {
+                directory = FabricMemberIndex.EMPTY; // as after the loss of the journal
             }
         }
     }

@@ -4,6 +4,7 @@ package io.selvedge.actors.behavior;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
 import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
@@ -13,12 +14,15 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
+import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.ServiceSpec;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -26,6 +30,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -125,11 +130,69 @@ class IntentReconcilerTest {
                 .containsExactly("till-b");
     }
 
+    @Test
+    void createsAndDeletesServiceWithoutReadingTheDirectory() throws Exception {
+        reconciler.reconcile(withServices("till-a"));
+        entities.directoryEntries = 0;
+
+        reconciler.reconcile(withServices("till-a", List.of("desk", "new", "till")));
+        reconciler.reconcile(withServices("till-b", List.of("new", "till")));
+
+        assertThat(entities.directoryEntries).isZero();
+        assertThat(servicesWithPods()).containsExactly("new", "till");
+    }
+
+    @Test
+    void removesServiceThatAnotherReconcilerHasCreated() throws Exception {
+        reconciler.reconcile(withServices("till-a"));
+        new IntentReconciler(new InMemoryEntityClient(authority), "beijing", new Random(3))
+                .reconcile(withServices("till-a", List.of("other")));
+
+        reconciler.reconcile(withServices("till-a", List.of("desk", "new")));
+
+        assertThat(servicesWithPods()).containsExactly("desk", "new");
+    }
+
+    /** The names still cost a little, because the digest of the intent covers all of them. */
+    @Test
+    void doesNotExamineOtherServicesWhenServiceIsCreated() throws Exception {
+        var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        int count = 2_000;
+        var desired =
+                withServices("till-a", IntStream.range(0, count).mapToObj(i -> "s" + i).toList());
+        reconciler.reconcile(desired);
+        var services = PersistentSortedMap.copyOf(desired.intent().services());
+        var added = withServices("till-a").intent().services().get("shop/till");
+        var next =
+                new IntentReconciler.DesiredState(
+                        desired.intent().withServices(services.with("shop/till", added)),
+                        desired.keys(),
+                        desired.localRoutes());
+
+        long before = threads.getCurrentThreadAllocatedBytes();
+        reconciler.reconcile(next);
+
+        assertThat((threads.getCurrentThreadAllocatedBytes() - before) / count)
+                .as("allocated bytes per existing Service")
+                .isLessThan(1_500);
+    }
+
+    private List<String> servicesWithPods() throws Exception {
+        return ReconcilerFixtures.payloads(reconciler.published(), ServiceSpec.class).stream()
+                .filter(service -> !service.pods().isEmpty())
+                .map(ServiceSpec::name)
+                .toList();
+    }
+
     /** Returns a desired state with two services, of which {@code till} has the given pod. */
     private static IntentReconciler.DesiredState withServices(String pod) {
+        return withServices(pod, List.of("desk", "till"));
+    }
+
+    private static IntentReconciler.DesiredState withServices(String pod, List<String> names) {
         var desired = ReconcilerFixtures.desiredState(FABRIC);
         var services = new TreeMap<String, ServiceIntent>();
-        for (var name : List.of("desk", "till")) {
+        for (var name : names) {
             var pods = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
             pods.put(
                     "node1",
@@ -194,6 +257,7 @@ class IntentReconcilerTest {
         private final List<EntityId> recipients = new ArrayList<>();
         private final List<CommandEnvelope> sent = new ArrayList<>();
         private final EntityClient entities;
+        private int directoryEntries;
 
         RecordingClient(EntityClient entities) {
             this.entities = entities;
@@ -217,7 +281,13 @@ class IntentReconcilerTest {
         @Override
         public <R extends QueryResult> CompletionStage<R> ask(
                 EntityId entity, EntityQuery<R> query) {
-            return entities.ask(entity, query);
+            return entities.ask(entity, query)
+                    .thenApply(result -> {
+                        if (result instanceof FabricMemberIndex page) {
+                            directoryEntries += page.members().size() + page.named().size();
+                        }
+                        return result;
+                    });
         }
     }
 }
