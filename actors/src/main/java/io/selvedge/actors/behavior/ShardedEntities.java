@@ -24,6 +24,7 @@ import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.actors.sharding.AuthoritySharding;
 import io.selvedge.actors.sharding.EntityShardingConfig;
+import io.selvedge.actors.sharding.EntityShardingConfig.Retention;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -64,6 +65,12 @@ public final class ShardedEntities implements EntityClient {
      */
     private static final Duration TUNNEL_IDLE_TIMEOUT = Duration.ofMinutes(2);
 
+    /**
+     * The idle time after which a single cloud node passivates a Service entity, whose actor needs
+     * about 8 KB. It exceeds the interval at which an entity resends unanswered commands.
+     */
+    private static final Duration SERVICE_IDLE_TIMEOUT = Duration.ofSeconds(15);
+
     private final Map<EntityKind, EntityShardingConfig<EntityMessage>> kinds =
             new EnumMap<>(EntityKind.class);
     private final AuthoritySharding sharding;
@@ -81,13 +88,24 @@ public final class ShardedEntities implements EntityClient {
                     kind,
                     new EntityShardingConfig<>(
                             key(kind),
-                            kind == EntityKind.TUNNEL
-                                    ? new EntityShardingConfig.Retention.UntilIdle(
-                                            TUNNEL_IDLE_TIMEOUT)
-                                    : new EntityShardingConfig.Retention.Remembered(),
+                            retention(kind, journal.isEmbedded()),
                             context -> behavior(kind, context, factory, recordSink)));
         }
         sharding = new AuthoritySharding(journal, List.copyOf(kinds.values()), factory.hmacKey());
+    }
+
+    /**
+     * Returns how long an entity runs. An entity that is remembered moves when its node fails, and
+     * publishes its records again in case they had not left that node. A single cloud node needs no
+     * such protection, because it sends every entity a command when it restarts.
+     */
+    static Retention retention(EntityKind kind, boolean singleNode) {
+        if (kind == EntityKind.TUNNEL) {
+            return new Retention.UntilIdle(TUNNEL_IDLE_TIMEOUT);
+        }
+        return kind == EntityKind.SERVICE && singleNode
+                ? new Retention.UntilIdle(SERVICE_IDLE_TIMEOUT)
+                : new Retention.Remembered();
     }
 
     public AuthoritySharding sharding() {

@@ -104,6 +104,11 @@ public final class Journal implements AutoCloseable {
                 .withFallback(ConfigFactory.parseResources(Journal.class, "journal.conf"));
     }
 
+    /** Returns whether the database runs in this process, so that no other node can use it. */
+    public boolean isEmbedded() {
+        return dataSource.settings() instanceof JournalSettings.H2;
+    }
+
     /** Returns a pool of four auto-commit connections for queries and projections. */
     public DataSource reads() {
         return reads;

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.behavior;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.sharding.EntityShardingConfig.Retention;
+import org.junit.jupiter.api.Test;
+
+class ShardedEntitiesTest {
+    @Test
+    void passivatesServiceEntitiesOnlyOnSingleCloudNode() {
+        assertThat(ShardedEntities.retention(EntityKind.SERVICE, true))
+                .isInstanceOf(Retention.UntilIdle.class);
+        assertThat(ShardedEntities.retention(EntityKind.SERVICE, false))
+                .isInstanceOf(Retention.Remembered.class);
+        assertThat(ShardedEntities.retention(EntityKind.NODE, true))
+                .isInstanceOf(Retention.Remembered.class);
+    }
+}
