@@ -138,7 +138,12 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
             KubeApiConnectionConfig access, Supplier<List<DeclaredObject>> stored) {
         var version = new ClusterVersionFile(state.resolve("version"));
         return new KubernetesIntentSource(
-                access, EnumSet.allOf(IntentKind.class), stored, version, 0.5, ObjectListener.NONE);
+                access,
+                EnumSet.allOf(IntentKind.class),
+                _ -> stored.get(),
+                version,
+                0.5,
+                ObjectListener.NONE);
     }
 
     @Override

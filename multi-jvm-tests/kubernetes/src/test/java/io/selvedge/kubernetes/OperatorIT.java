@@ -101,7 +101,7 @@ class OperatorIT {
                 new KubernetesIntentSource(
                         access,
                         IntentKind.withoutServices(),
-                        List::of,
+                        _ -> List.of(),
                         new ClusterVersionFile(directory.resolve("version")),
                         1,
                         objects)) {

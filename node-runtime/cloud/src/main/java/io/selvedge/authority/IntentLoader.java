@@ -94,7 +94,7 @@ final class IntentLoader implements AutoCloseable {
                     new KubernetesIntentSource(
                             kubernetes.access(),
                             kubernetes.kinds(),
-                            effectiveIntent::accepted,
+                            effectiveIntent::acceptedOfKinds,
                             versionFile,
                             kubernetes.removalLimit(),
                             objects);

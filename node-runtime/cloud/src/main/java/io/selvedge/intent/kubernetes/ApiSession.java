@@ -27,8 +27,10 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +65,7 @@ final class ApiSession implements AutoCloseable {
     sealed interface SessionEvent {
         record Updated(IntentKind kind, WatchUpdate update) implements SessionEvent {}
 
-        /** A watch has ended, as every watch eventually does. Updates may have been missed. */
+        /** A watch has ended. Updates may have been missed. */
         record WatchEnded(WatcherException cause) implements SessionEvent {}
 
         /** The API server responded to a heartbeat with its latest resource version. */
@@ -163,16 +165,23 @@ final class ApiSession implements AutoCloseable {
      *
      * @param startVersion returns the resource version from which to watch a kind
      * @param heartbeat the interval between heartbeat requests to the API server
+     * @param timeout the duration of each watch request, and of the session if a kind can be listed
+     *     but not watched
      */
-    void watch(Set<IntentKind> kinds, ToLongFunction<IntentKind> startVersion, Duration heartbeat) {
+    void watch(
+            Set<IntentKind> kinds,
+            ToLongFunction<IntentKind> startVersion,
+            Duration heartbeat,
+            Duration timeout) {
         for (var kind : kinds) {
             if (missing.contains(kind)) {
                 continue;
             }
             try {
-                client.watch(
+                client.watchContinuously(
                         served(kind),
                         startVersion.applyAsLong(kind),
+                        timeout,
                         (action, object) -> onEvent(kind, action, object),
                         cause -> events.add(new SessionEvent.WatchEnded(cause)));
             } catch (KubernetesClientException failed) {
@@ -180,6 +189,9 @@ final class ApiSession implements AutoCloseable {
                 if (kind.isSupported()) {
                     throw failed;
                 }
+                var cause = new WatcherException("failed to watch " + kind.plural(), failed);
+                CompletableFuture.delayedExecutor(timeout.toMillis(), TimeUnit.MILLISECONDS)
+                        .execute(() -> events.add(new SessionEvent.WatchEnded(cause)));
             }
         }
         heartbeatThread =

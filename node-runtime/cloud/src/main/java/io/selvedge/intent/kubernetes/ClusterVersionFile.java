@@ -12,7 +12,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the API server's resource version as of the last list that was fully accepted. If the
+ * Stores the API server's resource version as of a time when every change was accepted. If the
  * server later reports a lower version, the cluster was restored from a backup, possibly while this
  * node was not running.
  */

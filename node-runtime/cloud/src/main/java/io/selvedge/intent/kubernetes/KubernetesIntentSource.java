@@ -15,15 +15,15 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.Collection;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +52,9 @@ public final class KubernetesIntentSource implements IntentSource {
      */
     private static final Duration REPORT_ERRORS_AFTER = Duration.ofSeconds(6);
 
+    /** The duration of a watch request, and the interval for storing the resource version. */
+    private static final Duration WATCH_TIMEOUT = Duration.ofMinutes(10);
+
     /** The kinds that are not watched while the Fabric disables network policies. */
     private static final Set<IntentKind> POD_KINDS = Set.of(IntentKind.NAMESPACE, IntentKind.POD);
 
@@ -59,7 +62,7 @@ public final class KubernetesIntentSource implements IntentSource {
     private final Set<IntentKind> kinds;
     private final ObjectListener objects;
     private final ClusterVersionFile versionFile;
-    private final Supplier<? extends Collection<DeclaredObject>> stored;
+    private final Function<List<IntentKind>, List<DeclaredObject>> stored;
     private final IntentCache cache;
 
     /** The stored accepted versions of the kinds whose rollback could lift isolation. */
@@ -77,7 +80,7 @@ public final class KubernetesIntentSource implements IntentSource {
      * Creates the source without connecting to the API server.
      *
      * @param kinds the kinds to list and watch
-     * @param stored supplies the accepted objects that are on disk, which are used to detect
+     * @param stored returns the accepted objects of some kinds that are on disk, in order to detect
      *     suspicious deletions; called on the thread of the source
      * @param versionFile the last known resource version, which is used to detect a restore from
      *     backup; the file need not exist
@@ -87,7 +90,7 @@ public final class KubernetesIntentSource implements IntentSource {
     public KubernetesIntentSource(
             KubeApiConnectionConfig access,
             Set<IntentKind> kinds,
-            Supplier<? extends Collection<DeclaredObject>> stored,
+            Function<List<IntentKind>, List<DeclaredObject>> stored,
             ClusterVersionFile versionFile,
             double maxRemovalFraction,
             ObjectListener objects) {
@@ -96,7 +99,7 @@ public final class KubernetesIntentSource implements IntentSource {
         this.objects = objects;
         this.versionFile = versionFile;
         this.stored = stored;
-        var before = stored.get();
+        var before = stored.apply(List.copyOf(kinds));
         this.cache =
                 new IntentCache(
                         kinds,
@@ -118,12 +121,21 @@ public final class KubernetesIntentSource implements IntentSource {
 
     @Override
     public void start(Consumer<DeclaredObjects> listener) {
+        start(listener, WATCH_TIMEOUT);
+    }
+
+    /** Starts the source with another {@link #WATCH_TIMEOUT}. */
+    void start(Consumer<DeclaredObjects> listener, Duration watchTimeout) {
         if (thread != null) {
             throw new IllegalStateException(
                     "internal error: the watcher of the Kubernetes resources has already been"
                             + " started");
         }
-        thread = Thread.ofPlatform().daemon().name("kubernetes-intent").start(() -> run(listener));
+        thread =
+                Thread.ofPlatform()
+                        .daemon()
+                        .name("kubernetes-intent")
+                        .start(() -> run(listener, watchTimeout));
     }
 
     /**
@@ -143,10 +155,10 @@ public final class KubernetesIntentSource implements IntentSource {
         }
     }
 
-    private void run(Consumer<DeclaredObjects> listener) {
+    private void run(Consumer<DeclaredObjects> listener, Duration watchTimeout) {
         do {
             try (var session = new ApiSession(access, objects)) {
-                follow(session, listener);
+                follow(session, listener, watchTimeout);
             } catch (InterruptedException interrupted) {
                 return;
             } catch (IOException
@@ -165,7 +177,8 @@ public final class KubernetesIntentSource implements IntentSource {
      * Lists and watches all kinds until the session fails, the source is closed, or network
      * policies are enabled or disabled.
      */
-    private void follow(ApiSession session, Consumer<DeclaredObjects> listener)
+    private void follow(
+            ApiSession session, Consumer<DeclaredObjects> listener, Duration watchTimeout)
             throws InterruptedException {
         var watched = EnumSet.noneOf(IntentKind.class);
         for (var kind : kinds) {
@@ -182,11 +195,9 @@ public final class KubernetesIntentSource implements IntentSource {
         }
         recordContact();
         publish(cache.declared(), listener);
-        if (cache.isFullyAccepted()) {
-            versionFile.write(latestVersion);
-        }
+        var versionStoredAt = storeVersion();
         storeAcceptedVersions();
-        session.watch(watched, cache::version, HEARTBEAT_INTERVAL);
+        session.watch(watched, cache::version, HEARTBEAT_INTERVAL, watchTimeout);
         for (var kind : watched) {
             if (cache.replayVersion(kind) > 0) {
                 session.replayDeletions(kind, cache.replayVersion(kind));
@@ -216,7 +227,18 @@ public final class KubernetesIntentSource implements IntentSource {
                     storeAcceptedVersions();
                 }
             }
+            if (now().isAfter(versionStoredAt.plus(watchTimeout))) {
+                versionStoredAt = storeVersion();
+            }
         }
+    }
+
+    /** Stores the server's version unless a change needs confirmation, and returns the time. */
+    private Instant storeVersion() {
+        if (cache.isFullyAccepted()) {
+            versionFile.write(latestVersion);
+        }
+        return now();
     }
 
     /**
@@ -229,7 +251,7 @@ public final class KubernetesIntentSource implements IntentSource {
             if (closing
                     || version == 0
                     || version == before
-                    || !cache.matches(kind, stored.get())) {
+                    || !cache.matches(kind, stored.apply(List.of(kind)))) {
                 return before;
             }
             versionFile.of(kind).write(version);

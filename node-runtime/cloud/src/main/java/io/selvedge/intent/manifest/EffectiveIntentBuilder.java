@@ -126,6 +126,11 @@ public final class EffectiveIntentBuilder {
         return lastGood.objects().values().stream().map(AcceptedObject::declaration).toList();
     }
 
+    /** Returns the {@link #accepted} objects of some kinds, without visiting the others. */
+    public List<DeclaredObject> acceptedOfKinds(List<IntentKind> kinds) {
+        return lastGood.ofKinds(kinds);
+    }
+
     /**
      * Returns the intent built from the stored last good objects, for callers that cannot read the
      * source. Its network policies are unknown unless they and their pods were stored intact.

@@ -27,6 +27,7 @@ import io.selvedge.intent.ApiKind;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.HttpURLConnection;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 public final class KubeApiClient implements AutoCloseable {
     public static final ObjectMapper JSON = new ObjectMapper();
 
-    private static final long WATCH_SECONDS = 600;
+    private static final Duration WATCH_TIMEOUT = Duration.ofMinutes(10);
 
     private final String description;
     private final KubernetesClient client;
@@ -120,6 +121,37 @@ public final class KubeApiClient implements AutoCloseable {
             long version,
             BiConsumer<Watcher.Action, GenericKubernetesResource> onEvent,
             Consumer<WatcherException> onEnd) {
+        watches.add(openWatch(kind, version, WATCH_TIMEOUT, onEvent, onEnd));
+    }
+
+    /**
+     * Watches like {@link #watch}, but continues with a new request whenever the server ends a
+     * request at its timeout. The caller therefore has to list again only after a failure.
+     *
+     * @param timeout the duration of each request, in whole seconds. A connection that breaks
+     *     without notification ends the watch at most 30 s after that time.
+     */
+    public void watchContinuously(
+            ApiKind kind,
+            long version,
+            Duration timeout,
+            BiConsumer<Watcher.Action, GenericKubernetesResource> onEvent,
+            Consumer<WatcherException> onEnd) {
+        watches.add(
+                new RenewingWatch(
+                        (from, events, end) -> openWatch(kind, from, timeout, events, end),
+                        version,
+                        timeout,
+                        onEvent,
+                        onEnd));
+    }
+
+    private Watch openWatch(
+            ApiKind kind,
+            long version,
+            Duration timeout,
+            BiConsumer<Watcher.Action, GenericKubernetesResource> onEvent,
+            Consumer<WatcherException> onEnd) {
         var watcher =
                 new Watcher<GenericKubernetesResource>() {
                     @Override
@@ -142,8 +174,8 @@ public final class KubeApiClient implements AutoCloseable {
                 options(kind)
                         .withResourceVersion(Long.toString(version))
                         .withAllowWatchBookmarks(true)
-                        .withTimeoutSeconds(WATCH_SECONDS);
-        watches.add(objects(kind).watch(options.build(), watcher));
+                        .withTimeoutSeconds(timeout.toSeconds());
+        return objects(kind).watch(options.build(), watcher);
     }
 
     /** Returns a handle for creating or patching the object. */

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -47,6 +48,8 @@ class KubernetesIntentSourceTest {
             """;
 
     private final List<DeclaredObjects> updates = new CopyOnWriteArrayList<>();
+    private final List<List<IntentKind>> requestedKinds = new CopyOnWriteArrayList<>();
+    private final List<String> nodeWatches = new CopyOnWriteArrayList<>();
     private final AtomicInteger lists = new AtomicInteger();
     private final AtomicInteger heartbeats = new AtomicInteger();
     private final CountDownLatch testFinished = new CountDownLatch(1);
@@ -57,6 +60,8 @@ class KubernetesIntentSourceTest {
     private volatile String policies = "[]";
     private volatile List<DeclaredObject> stored = List.of();
     private volatile int errorStatus = 403;
+    private volatile Duration watchDuration = Duration.ofHours(1);
+    private volatile int serverVersion = 7;
     @TempDir private Path directory = Path.of("");
 
     KubernetesIntentSourceTest() throws IOException {
@@ -98,11 +103,16 @@ class KubernetesIntentSourceTest {
                             ? services
                             : path.endsWith("/networkpolicies") ? policies : "[]";
             body.write(
-                    (watches ? BOOKMARK : LIST.replace("[]", items))
+                    (watches ? BOOKMARK : LIST)
+                            .replace("7", Integer.toString(serverVersion))
+                            .replace("[]", items)
                             .getBytes(StandardCharsets.UTF_8));
             body.flush();
             if (watches) {
-                testFinished.await();
+                if (path.endsWith("/nodes")) {
+                    nodeWatches.add(query.toString());
+                }
+                testFinished.await(watchDuration.toMillis(), TimeUnit.MILLISECONDS);
             }
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
@@ -125,7 +135,10 @@ class KubernetesIntentSourceTest {
         return new KubernetesIntentSource(
                 new KubeApiConnectionConfig(kubeconfig),
                 EnumSet.allOf(IntentKind.class),
-                () -> stored,
+                kinds -> {
+                    requestedKinds.add(kinds);
+                    return stored;
+                },
                 version(),
                 0.1,
                 ObjectListener.NONE);
@@ -166,6 +179,39 @@ class KubernetesIntentSourceTest {
 
             await().atMost(Duration.ofSeconds(20))
                     .until(() -> version().of(IntentKind.POLICY).read() == 7);
+        }
+        // Only the start may visit the stored Services.
+        assertThat(requestedKinds)
+                .filteredOn(kinds -> kinds.contains(IntentKind.SERVICE))
+                .hasSize(1);
+    }
+
+    @Test
+    void continuesFromLastVersionWithoutListingWhenWatchesTimeOut() throws IOException {
+        watchDuration = Duration.ofSeconds(3);
+        try (var source = source()) {
+            source.start(updates::add, watchDuration);
+            await().atMost(Duration.ofSeconds(40)).until(() -> !nodeWatches.isEmpty());
+            serverVersion = 9;
+
+            await().atMost(Duration.ofSeconds(40))
+                    .until(() -> nodeWatches.getLast().contains("resourceVersion=9"));
+            await().atMost(Duration.ofSeconds(40)).until(() -> version().read() == 9);
+        }
+
+        assertThat(lists).hasValue(IntentKind.values().length);
+    }
+
+    /** A watch ends early if the server restarts, and never if the connection is broken. */
+    @ParameterizedTest
+    @CsvSource({"0, 600", "3600, 1"})
+    void listsAgainWhenWatchDoesNotEndAtItsTimeout(int seconds, int timeout) throws IOException {
+        watchDuration = Duration.ofSeconds(seconds);
+        try (var source = source()) {
+            source.start(updates::add, Duration.ofSeconds(timeout));
+
+            await().atMost(Duration.ofSeconds(40))
+                    .until(() -> lists.get() > IntentKind.values().length);
         }
     }
 
