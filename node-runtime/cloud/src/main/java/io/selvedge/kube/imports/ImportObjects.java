@@ -332,6 +332,16 @@ final class ImportObjects {
                 : new ImportKey(ImportKind.SERVICE_IMPORT, service.namespace(), imported);
     }
 
+    /** Returns whether the primary IP family of a Service differs, which cannot be updated. */
+    static boolean needsReplacement(JsonNode existing, JsonNode target) {
+        var family = target.at("/spec/ipFamilies/0");
+        return !family.isMissingNode() && !family.equals(existing.at("/spec/ipFamilies/0"));
+    }
+
+    static long version(JsonNode object) {
+        return object.at("/metadata/resourceVersion").asLong();
+    }
+
     static @Nullable String orNull(String text) {
         return text.isEmpty() ? null : text;
     }

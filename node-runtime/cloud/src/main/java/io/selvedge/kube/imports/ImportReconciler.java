@@ -2,30 +2,36 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.imports;
 
+import static io.selvedge.kube.imports.ImportObjects.version;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.imports.ImportPlanner;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.kube.imports.ImportQueue.Priority;
 import io.selvedge.model.DerivedServiceNames;
 import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.stream.Stream;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reconciles the managed Kubernetes objects of global services with their desired state. Only the
- * objects whose desired or live state has changed are compared. Not thread-safe.
+ * objects whose desired or live state has changed are compared, in the order of an {@link
+ * ImportQueue}. A large import therefore completes one Service after the other. Not thread-safe.
  *
  * <p>A missing object is created, which fails if a foreign object has its name. Every other write
  * names the resource version of a managed object. A foreign object is therefore never modified.
@@ -34,12 +40,6 @@ final class ImportReconciler {
     /** The Service through which the cluster's CoreDNS reaches the zones of the cluster set. */
     static final ImportKey DNS_SERVICE =
             new ImportKey(ImportKind.SERVICE, ImportPlanner.DNS_NAMESPACE, ImportPlanner.DNS_NAME);
-
-    /** The fix for a request that the API server forbids. */
-    static final String PERMISSION_HINT =
-            "global services need this permission for their ClusterIPs and for the DNS of cloud pods:"
-                    + " set the Helm value globalServices.writeObjects to true, or without Helm run"
-                    + " 'kubectl apply -f deploy/chart/rbac'";
 
     /** The number of objects per round, so that a large import does not delay a failover. */
     private static final int BATCH_SIZE = 20;
@@ -50,11 +50,11 @@ final class ImportReconciler {
      */
     private static final Duration DELETION_DELAY = Duration.ofSeconds(15);
 
-    private final Map<String, Set<ImportKey>> keysByOwner = new HashMap<>();
+    private final Map<String, List<ImportKey>> keysByOwner = new LinkedHashMap<>();
     private final SerializedObjects desired = new SerializedObjects();
     private final SerializedObjects live = new SerializedObjects();
     private final Set<String> namespaces = new HashSet<>();
-    private final NavigableSet<ImportKey> changed = new TreeSet<>();
+    private final ImportQueue changed = new ImportQueue();
     private final ImportWriteFailures failures = new ImportWriteFailures();
     private final Map<ImportKey, Long> deleteAt = new HashMap<>();
     private final NavigableSet<ImportKey> withoutNamespace = new TreeSet<>();
@@ -80,21 +80,50 @@ final class ImportReconciler {
         var before =
                 objects.isEmpty()
                         ? keysByOwner.remove(owner)
-                        : keysByOwner.put(owner, Set.copyOf(objects.keySet()));
-        for (var key : before == null ? Set.<ImportKey>of() : before) {
+                        : keysByOwner.put(owner, objects.keySet().stream().sorted().toList());
+        boolean inUse = objects.keySet().stream().anyMatch(live.keys()::contains);
+        for (var key : keysByOwner.getOrDefault(owner, List.of())) {
+            if (desired.put(key, Objects.requireNonNull(objects.get(key)))) {
+                markChanged(key, inUse);
+            }
+        }
+        for (var key : before == null ? List.<ImportKey>of() : before) {
             if (!objects.containsKey(key)) {
                 desired.keys().remove(key);
-                changed.add(key);
+                markChanged(key, inUse);
                 if (!complete) {
                     withdrawn.add(key);
                 }
             }
         }
-        objects.forEach((key, object) -> {
-            if (desired.put(key, object)) {
-                changed.add(key);
-            }
-        });
+        }
+
+    private void markChanged(ImportKey key) {
+        markChanged(key, live.keys().contains(key) && desired.keys().contains(key));
+    }
+
+    /** Queues an object. It is in use if its import is desired and already has objects. */
+    private void markChanged(ImportKey key, boolean inUse) {
+        Priority priority;
+        if (inUse && key.kind() == ImportKind.SLICE) {
+            priority = Priority.ENDPOINTS;
+        } else if (live.keys().contains(key)) {
+            priority = Priority.UPDATE;
+        } else if (key.kind() == ImportKind.SERVICE_IMPORT
+                && ServiceImportObjects.isPending(desired.get(key))) {
+            priority = Priority.INCOMPLETE;
+        } else {
+            priority = inUse ? Priority.UPDATE : Priority.CREATION;
+        }
+        changed.add(key, priority);
+    }
+
+    /** Queues the matching desired objects, so that those of one owner are adjacent. */
+    private void markDesired(Predicate<ImportKey> filter) {
+        keysByOwner.values().stream()
+                .flatMap(List::stream)
+                .filter(filter)
+                .forEach(this::markChanged);
     }
 
     /**
@@ -105,7 +134,7 @@ final class ImportReconciler {
         if (!complete) {
             complete = true;
             withdrawn.clear();
-            changed.addAll(live.keys());
+            live.keys().forEach(this::markChanged);
         }
     }
 
@@ -114,8 +143,8 @@ final class ImportReconciler {
         live.keys().clear();
         namespaces.clear();
         watchesImports = false;
-        changed.addAll(desired.keys());
-        changed.addAll(withoutNamespace);
+        markDesired(_ -> true);
+        withoutNamespace.forEach(this::markChanged);
     }
 
     /** Records a listed, modified or deleted object, unless a later version is already known. */
@@ -126,16 +155,14 @@ final class ImportReconciler {
                 || version(object) > version(known)
                 || (deleted && version(object) == version(known))) {
             store(key, deleted ? null : object);
-            changed.add(key);
+            markChanged(key, desired.keys().contains(key));
         }
     }
 
     /** Records whether objects can be created in a namespace. */
     void observeNamespace(String namespace, boolean usable) {
         if (usable ? namespaces.add(namespace) : namespaces.remove(namespace)) {
-            desired.keys().stream()
-                    .filter(key -> key.namespace().equals(namespace))
-                    .forEach(changed::add);
+            markDesired(key -> key.namespace().equals(namespace));
         }
     }
 
@@ -157,8 +184,7 @@ final class ImportReconciler {
     void setWatchesImports(boolean watched) {
         watchesImports = watched;
         if (watched) {
-            changed.addAll(
-                    desired.keys().tailSet(new ImportKey(ImportKind.SERVICE_IMPORT, "", "")));
+            markDesired(key -> key.kind() == ImportKind.SERVICE_IMPORT);
         }
     }
 
@@ -173,20 +199,7 @@ final class ImportReconciler {
         var problems = new TreeSet<String>();
         // A cluster without global services needs no permissions for them.
         failures.messages(hasGlobalServices()).forEach(problems::add);
-        // Only the first key of each kind and namespace is visited, because each round calls this.
-        Stream.iterate(
-                        withoutNamespace.isEmpty() ? null : withoutNamespace.first(),
-                        Objects::nonNull,
-                        key ->
-                                withoutNamespace.ceiling(
-                                        new ImportKey(key.kind(), key.namespace() + "\0", "")))
-                .map(ImportKey::namespace)
-                .forEach(namespace ->
-                        problems.add(
-                                ("the global services of namespace %s have no objects and no"
-                                                + " ClusterIP, because that namespace does not exist in this"
-                                                + " cluster or is being deleted: run 'kubectl create namespace %1$s' to use them")
-                                        .formatted(namespace)));
+        ImportWriteFailures.missingNamespaces(withoutNamespace).forEach(problems::add);
         return problems;
     }
 
@@ -197,15 +210,15 @@ final class ImportReconciler {
      * @throws KubernetesClientException if the API server is unavailable
      */
     boolean reconcile(Api api, long millis, Instant now) {
-        failures.due(millis).forEach(changed::add);
+        failures.due(millis).forEach(this::markChanged);
         deleteAt.forEach((key, due) -> {
             if (millis >= due && !failures.contains(key)) {
-                changed.add(key);
+                markChanged(key);
             }
         });
         int written = 0;
         while (!changed.isEmpty() && written < BATCH_SIZE) {
-            var key = changed.removeFirst();
+            var key = changed.take();
             boolean wasForeign = failures.isForeign(key);
             try {
                 written += reconcile(api, key, millis, now) ? 1 : 0;
@@ -214,7 +227,7 @@ final class ImportReconciler {
                 // A failing admission webhook causes an internal error for only some objects.
                 if (!KubeApiConnectionConfig.isObjectError(failed)
                         && failed.getCode() != HttpURLConnection.HTTP_INTERNAL_ERROR) {
-                    changed.add(key);
+                    markChanged(key);
                     throw failed;
                 }
                 written++;
@@ -222,7 +235,7 @@ final class ImportReconciler {
             }
             if (key.kind() == ImportKind.SERVICE_IMPORT && wasForeign != failures.isForeign(key)) {
                 var derived = DerivedServiceNames.clusterSet(key.name());
-                changed.add(new ImportKey(ImportKind.SERVICE, key.namespace(), derived));
+                markChanged(new ImportKey(ImportKind.SERVICE, key.namespace(), derived));
                 markSlicesChanged(key.namespace(), derived);
             }
         }
@@ -272,9 +285,9 @@ final class ImportReconciler {
         }
         if (existing != null
                 && key.kind() == ImportKind.SERVICE
-                && needsReplacement(existing, target)) {
+                && ImportObjects.needsReplacement(existing, target)) {
             delete(api, key, existing);
-            changed.add(key); // A rejected deletion is retried only after its backoff.
+            markChanged(key, true); // A rejected deletion is retried only after its backoff.
             return true;
         }
         var content = target.deepCopy();
@@ -325,12 +338,6 @@ final class ImportReconciler {
                 || (planned != null
                         && (owner.kind() != ImportKind.SERVICE_IMPORT
                                 || ServiceImportObjects.listsSourceOf(planned, existing)));
-    }
-
-    /** Returns whether the primary IP family of a Service differs, which cannot be updated. */
-    private static boolean needsReplacement(JsonNode existing, JsonNode target) {
-        var family = target.at("/spec/ipFamilies/0");
-        return !family.isMissingNode() && !family.equals(existing.at("/spec/ipFamilies/0"));
     }
 
     private boolean writeStatus(
@@ -385,14 +392,10 @@ final class ImportReconciler {
     }
 
     private void markSlicesChanged(String namespace, String service) {
-        changed.addAll(
-                desired.keys()
-                        .subSet(
-                                new ImportKey(ImportKind.SLICE, namespace, service + "-"),
-                                new ImportKey(ImportKind.SLICE, namespace, service + ".")));
-    }
-
-    private static long version(JsonNode object) {
-        return object.at("/metadata/resourceVersion").asLong();
+        desired.keys()
+                .subSet(
+                        new ImportKey(ImportKind.SLICE, namespace, service + "-"),
+                        new ImportKey(ImportKind.SLICE, namespace, service + "."))
+                .forEach(slice -> markChanged(slice, true));
     }
 }

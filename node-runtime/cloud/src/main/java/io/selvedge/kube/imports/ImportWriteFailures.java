@@ -8,6 +8,8 @@ import io.selvedge.model.Backoff;
 import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -16,6 +18,12 @@ import java.util.stream.Stream;
  * monotonic clock. Not thread-safe.
  */
 final class ImportWriteFailures {
+    /** The fix for a request that the API server forbids. */
+    static final String PERMISSION_HINT =
+            "global services need this permission for their ClusterIPs and for the DNS of cloud pods:"
+                    + " set the Helm value globalServices.writeObjects to true, or without Helm run"
+                    + " 'kubectl apply -f deploy/chart/rbac'";
+
     private static final Backoff RETRIES =
             Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(16));
 
@@ -41,7 +49,7 @@ final class ImportWriteFailures {
                                 .formatted(
                                         key,
                                         KubeApiConnectionConfig.describe(
-                                                failed, ImportReconciler.PERMISSION_HINT));
+                                                failed, PERMISSION_HINT));
         boolean forbidden = failed.getCode() == HttpURLConnection.HTTP_FORBIDDEN;
         long retryAt = millis + backoff.pause().toMillis();
         failures.put(key, new Failure(message, forbidden, foreign, backoff, retryAt));
@@ -77,5 +85,19 @@ final class ImportWriteFailures {
                 .filter(failure -> !failure.backoff().equals(RETRIES))
                 .filter(failure -> includesForbidden || !failure.forbidden())
                 .map(Failure::message);
+    }
+
+    /** Returns a message for each namespace of the objects whose namespace does not exist. */
+    static Stream<String> missingNamespaces(NavigableSet<ImportKey> keys) {
+        // Only the first key of each kind and namespace is visited, because each round calls this.
+        return Stream.iterate(
+                        keys.isEmpty() ? null : keys.first(),
+                        Objects::nonNull,
+                        key -> keys.ceiling(new ImportKey(key.kind(), key.namespace() + "\0", "")))
+                .map(key ->
+                        ("the global services of namespace %s have no objects and no"
+                                        + " ClusterIP, because that namespace does not exist in this"
+                                        + " cluster or is being deleted: run 'kubectl create namespace %1$s' to use them")
+                                .formatted(key.namespace()));
     }
 }

@@ -39,9 +39,10 @@ import org.jspecify.annotations.Nullable;
 public final class KubeImportWriter implements AutoCloseable {
     private static final long PAGE_SIZE = 250;
 
-    /**
-     * The interval for listing all objects again, because a watch can fail without notification.
-     */
+    /** The duration of a watch request, after which a broken connection is detected. */
+    private static final Duration WATCH_TIMEOUT = Duration.ofMinutes(5);
+
+    /** The interval for listing all objects again while a kind cannot be watched. */
     private static final Duration RESYNC_INTERVAL = Duration.ofMinutes(5);
 
     private static final Duration COREFILE_CHECK_INTERVAL = Duration.ofSeconds(30);
@@ -58,6 +59,7 @@ public final class KubeImportWriter implements AutoCloseable {
     /** The time before which no list is needed as long as there are no objects to maintain. */
     private long idleUntil = Long.MIN_VALUE;
 
+    private long resyncAt = Long.MAX_VALUE;
     private long retryAt = Long.MIN_VALUE;
     private long corefileCheckAt = Long.MIN_VALUE;
     private @Nullable String error;
@@ -74,7 +76,7 @@ public final class KubeImportWriter implements AutoCloseable {
             implements ApiKind {}
 
     /** A connection with its watches, whose events wait in a queue for the writer's thread. */
-    private record Session(KubeApiClient client, Queue<Runnable> events, long expiresAt) {}
+    private record Session(KubeApiClient client, Queue<Runnable> events) {}
 
     /** Creates the writer without connecting to the API server. */
     public KubeImportWriter(KubeApiConnectionConfig access) {
@@ -144,7 +146,7 @@ public final class KubeImportWriter implements AutoCloseable {
                                 .formatted(
                                         access,
                                         KubeApiConnectionConfig.describe(
-                                                failed, ImportReconciler.PERMISSION_HINT));
+                                                failed, ImportWriteFailures.PERMISSION_HINT));
             }
             idleUntil = millis + RESYNC_INTERVAL.toMillis();
             retryAt = millis + backoff.pause().toMillis();
@@ -234,16 +236,13 @@ public final class KubeImportWriter implements AutoCloseable {
         while (session != null && !session.events().isEmpty()) {
             session.events().remove().run();
         }
-        if (session != null && millis < session.expiresAt()) {
+        if (session != null && millis < resyncAt) {
             return session;
         }
         disconnect();
-        var next =
-                new Session(
-                        new KubeApiClient(access),
-                        new ConcurrentLinkedQueue<>(),
-                        millis + RESYNC_INTERVAL.toMillis());
+        var next = new Session(new KubeApiClient(access), new ConcurrentLinkedQueue<>());
         session = next;
+        resyncAt = Long.MAX_VALUE;
         reconciler.reset();
         serviceImports = null;
         for (var kind : List.of(ImportKind.SERVICE, ImportKind.SLICE, ImportKind.GLOBAL_SERVICE)) {
@@ -256,6 +255,7 @@ public final class KubeImportWriter implements AutoCloseable {
                         || failed.getCode() != HttpURLConnection.HTTP_NOT_FOUND) {
                     throw failed;
                 }
+                resyncAt = millis + RESYNC_INTERVAL.toMillis();
             }
         }
         watchImports(next, millis);
@@ -303,7 +303,7 @@ public final class KubeImportWriter implements AutoCloseable {
                                 + (failed.getCode() == HttpURLConnection.HTTP_NOT_FOUND
                                         ? "their CRD is not installed: run 'kubectl create -f deploy/chart/mcs'"
                                         : KubeApiConnectionConfig.describe(
-                                                failed, ImportReconciler.PERMISSION_HINT));
+                                                failed, ImportWriteFailures.PERMISSION_HINT));
             }
         }
         if (!reconciler.desires(kind)) {
@@ -320,9 +320,10 @@ public final class KubeImportWriter implements AutoCloseable {
                         kind,
                         PAGE_SIZE,
                         object -> observer.accept(json(client, kind, object), false));
-        client.watch(
+        client.watchContinuously(
                 kind,
                 version,
+                WATCH_TIMEOUT,
                 (action, object) -> {
                     if (action != Watcher.Action.BOOKMARK && action != Watcher.Action.ERROR) {
                         var json = json(client, kind, object);

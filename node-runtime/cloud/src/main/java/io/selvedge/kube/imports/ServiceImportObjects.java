@@ -23,6 +23,7 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Gatherers;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the desired Kubernetes objects of the Multi-Cluster Services API (KEP-1645). A field whose
@@ -221,7 +222,12 @@ final class ServiceImportObjects {
 
     /** Returns whether an update would remove the ClusterSet IPs only because they are unknown. */
     static boolean forgetsAddresses(JsonNode existing, JsonNode desired) {
-        return !existing.at("/spec/ips").isEmpty()
+        return !existing.at("/spec/ips").isEmpty() && isPending(desired);
+    }
+
+    /** Returns whether a ServiceImport is desired, but its ClusterSet IPs are not known yet. */
+    static boolean isPending(@Nullable JsonNode desired) {
+        return desired != null
                 && desired.at("/status/conditions/0/reason").asText().equals("Pending");
     }
 

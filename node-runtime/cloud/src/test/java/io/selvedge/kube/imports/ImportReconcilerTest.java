@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ImportReconcilerTest {
@@ -204,6 +205,82 @@ class ImportReconcilerTest {
         assertThat(stored.toString()).doesNotContain("beijing", "10.96.200.1");
     }
 
+    /** Desires the import of {@code shop/till} in many other namespaces. */
+    private void desireCopies(int count) {
+        var objects = ServiceImportObjects.of(fixture.tillImport());
+        for (int i = 0; i < count; i++) {
+            var namespace = "copy" + i;
+            var copies = new TreeMap<ImportKey, ObjectNode>();
+            objects.forEach((key, object) -> {
+                var copy = object.deepCopy();
+                copy.withObject("/metadata").put("namespace", namespace);
+                copies.put(new ImportKey(key.kind(), namespace, key.name()), copy);
+            });
+            reconciler.observeNamespace(namespace, true);
+            reconciler.desire(namespace, copies);
+        }
+    }
+
+    private void allocateClusterSetIp() {
+        fixture.declare(
+                ServiceSpec.tombstone("shop", DERIVED)
+                        .withFrontend(
+                                List.of(IpAddress.parse("10.96.200.1")),
+                                till(BEIJING, 0, 8080).ports()));
+    }
+
+    /** Writes one batch of a longer backlog, and returns its requests. */
+    private List<String> reconcileBatch() {
+        requests.clear();
+        assertThat(reconciler.reconcile(this::send, millis, Instant.EPOCH)).isTrue();
+        return List.copyOf(requests);
+    }
+
+    @Test
+    void completesEachImportOfLargeImportBeforeTheNext() {
+        fixture.export(BEIJING, statefulTill(BEIJING, ""));
+        allocateClusterSetIp();
+        desireCopies(100);
+        reconciler.reset();
+        reconciler.setWatchesImports(true);
+        IntStream.range(0, 100).forEach(i -> reconciler.observeNamespace("copy" + i, true));
+
+        assertThat(reconcileBatch().subList(0, 4))
+                .allMatch(request -> request.contains("/copy0/"))
+                .anyMatch(request -> request.contains("/serviceimports/"));
+    }
+
+    @Test
+    void writesServiceImportOfLargeImportAsSoonAsItsAddressIsKnown() {
+        reconcile();
+        fixture.export(BEIJING, statefulTill(BEIJING, ""));
+        reconciler.setWatchesImports(true);
+        desireCopies(100);
+        assertThat(reconcileBatch()).noneMatch(request -> request.contains("/serviceimports/"));
+
+        allocateClusterSetIp();
+        desireCopies(1);
+
+        assertThat(reconcileBatch().getFirst()).endsWith("/copy0/serviceimports/till");
+    }
+
+    @Test
+    void failsOverBeforeContinuingLargeImport() {
+        fixture.export(SUZHOU, till(SUZHOU, 0, 9090));
+        desireTill();
+        reconcile();
+        fixture.export(BEIJING, statefulTill(BEIJING, ""));
+        desireCopies(100);
+        reconcileBatch();
+
+        fixture.down(BEIJING);
+        desireTill();
+
+        assertThat(reconcileBatch())
+                .startsWith("PUT " + SLICE.path())
+                .contains("DELETE " + SLICE.path().replace("-v4-0", "-v4-1"));
+    }
+
     @Test
     void writesNothingAfterRestart() {
         reconcile();
@@ -230,7 +307,7 @@ class ImportReconcilerTest {
         assertThat(stored).containsOnlyKeys(ImportReconciler.DNS_SERVICE.path());
     }
 
-    private static DerivedService dnsService() {
+    static DerivedService dnsService() {
         var targets = new TreeMap<>(Map.of(new ServiceSpec.Port("dns", "UDP", 53, 53, 0), 1053));
         var backend = new DerivedService.Backend(IpAddress.parse("fd00:0:0:1::1"), targets);
         return new DerivedService(
