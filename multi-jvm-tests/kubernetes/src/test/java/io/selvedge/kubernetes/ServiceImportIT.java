@@ -32,6 +32,8 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.core.ThrowingRunnable;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +64,7 @@ class ServiceImportIT {
     private KubeImportWriter writer;
     private ServiceExportStatusWriter exports;
     private KubernetesIntentSource source;
-    private Map<String, Intent.ServiceIntent> services = Map.of();
+    private SortedMap<String, Intent.ServiceIntent> services = new TreeMap<>();
     private long millis;
 
     @BeforeEach
@@ -77,7 +79,7 @@ class ServiceImportIT {
                 new KubernetesIntentSource(
                         access,
                         EnumSet.allOf(IntentKind.class),
-                        List::of,
+                        _ -> List.of(),
                         new ClusterVersionFile(state.resolve("version")),
                         0.5,
                         exports);

@@ -13,12 +13,14 @@ import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.model.Digests;
 import io.selvedge.model.Intent.ServiceIntent;
+import io.selvedge.model.PersistentSortedMap;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -52,25 +54,33 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
     private final Map<String, Observed> exports = new ConcurrentHashMap<>();
     private final NavigableSet<String> changed = new ConcurrentSkipListSet<>();
 
-    /** The exports that have no import, so that only a change of the intent can affect them. */
-    private final Set<String> unpublished = new HashSet<>();
-
     private final Map<String, Attempt> attempts = new HashMap<>();
     private final Map<String, Long> dueAt = new HashMap<>();
     private final SortedMap<String, String> problems = new TreeMap<>();
-    private Map<String, ServiceIntent> services = Map.of();
+    private PersistentSortedMap<ServiceIntent> services = PersistentSortedMap.empty();
     private @Nullable KubeApiClient client;
     private long retryAt = Long.MIN_VALUE;
 
+    /** A ServiceExport. Its conditions are stored as JSON text, which is smaller than a tree. */
     private record Observed(
-            String apiVersion, String uid, long generation, String error, JsonNode conditions) {}
+            String apiVersion, String uid, long generation, String error, String conditionsText) {
+        JsonNode conditions() {
+            try {
+                return KubeApiClient.JSON.readTree(conditionsText);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
 
-    /** Conditions for one generation of one object, and the earliest time to write them. */
-    private record Attempt(String uid, long generation, ArrayNode conditions, long notBefore) {
+    /** The hash of the conditions for one generation, and the earliest time to write them. */
+    private record Attempt(String uid, long generation, String hash, long notBefore) {
+        Attempt(Observed export, ArrayNode desired, long notBefore) {
+            this(export.uid(), export.generation(), Digests.shortHex(desired.toString()), notBefore);
+        }
+
         boolean isFor(Observed export, ArrayNode desired) {
-            return uid.equals(export.uid())
-                    && generation == export.generation()
-                    && conditions.equals(desired);
+            return equals(new Attempt(export, desired, notBefore));
         }
     }
 
@@ -101,7 +111,8 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
                                 .collect(Collectors.joining("\n")),
                         KubeApiClient.JSON
                                 .<JsonNode>valueToTree(object.getAdditionalProperties())
-                                .at("/status/conditions")));
+                                .at("/status/conditions")
+                                .toString()));
         changed.add(id);
     }
 
@@ -135,13 +146,14 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
      * @param declared the Services of the intent, by {@code namespace/name}
      * @param millis the time of a monotonic clock
      */
-    @SuppressWarnings("ReferenceEquality") // the intent is replaced only when it changes
     public boolean reconcile(
-            Map<String, ServiceIntent> declared, ImportPlanner planner, long millis, Instant now) {
-        if (declared != services) {
-            services = declared;
-            changed.addAll(unpublished);
-        }
+            SortedMap<String, ServiceIntent> declared,
+            ImportPlanner planner,
+            long millis,
+            Instant now) {
+        var before = services;
+        services = PersistentSortedMap.copyOf(declared);
+        services.changedKeys(before).forEach(this::onImportChange);
         dueAt.forEach((id, due) -> {
             if (millis >= due) {
                 changed.add(id);
@@ -160,7 +172,6 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
     /** Reconciles one ServiceExport, and returns whether it sent a request. */
     private boolean reconcile(String id, ImportPlanner planner, long millis, Instant now) {
         dueAt.remove(id);
-        unpublished.remove(id);
         var export = exports.get(id);
         if (export == null) {
             attempts.remove(id);
@@ -168,9 +179,6 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
             return false;
         }
         var planned = planner.serviceImport(id);
-        if (planned == null || !planned.exportedLocally()) {
-            unpublished.add(id);
-        }
         var service = services.get(id);
         var desired =
                 ServiceExportConditions.of(
@@ -182,9 +190,10 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
         var attempt = attempts.get(id);
         boolean isRepeated = attempt != null && attempt.isFor(export, desired);
         var conditions = desired.deepCopy();
-        ImportObjects.stampConditions(conditions, export.conditions(), export.generation(), now);
+        var stored = export.conditions();
+        ImportObjects.stampConditions(conditions, stored, export.generation(), now);
         // The watch may not have reported the previous write yet, which this write must replace.
-        if ((attempt == null || isRepeated) && isStored(conditions, export)) {
+        if ((attempt == null || isRepeated) && isStored(conditions, stored)) {
             problems.remove(id);
             return false;
         }
@@ -202,16 +211,15 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
             notBefore = isDue ? millis + RETRY_DELAY.toMillis() : notBefore;
             dueAt.put(id, notBefore);
         }
-        attempts.put(id, new Attempt(export.uid(), export.generation(), desired, notBefore));
+        attempts.put(id, new Attempt(export, desired, notBefore));
         return isDue;
     }
 
-    private static boolean isStored(ArrayNode conditions, Observed export) {
+    private static boolean isStored(ArrayNode conditions, JsonNode existing) {
         return conditions
                 .valueStream()
                 .allMatch(condition ->
-                        export.conditions()
-                                .valueStream()
+                        existing.valueStream()
                                 .anyMatch(stored -> DesiredJson.matches(stored, condition)));
     }
 

@@ -141,8 +141,11 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
             return; // Pods get no Events, so that thousands of them need not be tracked here.
         }
         var now = ObservedKubeObject.of(kind, object, declared);
-        var before = objectsOf(kind).put(now.location(), now);
-        if (AcceptedConditions.KINDS_WITH_STATUS.contains(kind) && !now.equals(before)) {
+        if (now.equals(objectsOf(kind).get(now.location()))) {
+            return; // The stored version shares its declarations with the intent.
+        }
+        objectsOf(kind).put(now.location(), now);
+        if (AcceptedConditions.KINDS_WITH_STATUS.contains(kind)) {
             updates.release();
         }
     }

@@ -49,7 +49,10 @@ record ObservedKubeObject(
     record StoredCondition(StatusCondition value, long generation, Instant since) {}
 
     ObservedKubeObject {
-        conditions = Collections.unmodifiableSortedMap(new TreeMap<>(conditions));
+        conditions =
+                conditions.isEmpty()
+                        ? Collections.emptySortedMap()
+                        : Collections.unmodifiableSortedMap(new TreeMap<>(conditions));
     }
 
     static ObservedKubeObject of(
