@@ -21,11 +21,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.DoubleStream;
 
 /**
  * Measures the cost of one endpoint change with few and with many exported Services. The member
  * changes an EndpointSlice, and the host follows with its Service rules, its DNS data and its
- * Kubernetes objects. The usage of an equally long idle period is subtracted.
+ * Kubernetes objects. The measurement starts when both clusters are idle, and the usage of an
+ * equally long idle period is subtracted.
  *
  * @param many the larger number of exported Services
  */
@@ -40,6 +42,14 @@ record EndpointChangeBenchmark(Path manifests, int many, int changes, ProgressPr
 
     /** The pause after each change, in which the clusters finish writing their objects. */
     private static final Duration PAUSE = Duration.ofSeconds(1);
+
+    /** The share of one core above which a JVM is not idle. An idle JVM uses about half of it. */
+    private static final double MAX_IDLE_LOAD = 0.1;
+
+    /** The time for which both JVMs must be idle. It exceeds the delays of their status writes. */
+    private static final Duration IDLE_WINDOW = Duration.ofSeconds(30);
+
+    private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(20);
 
     /** Counts all gossip between the connectors, without the headers that the tunnel adds. */
     private static final String GOSSIP_COUNTER =
@@ -57,7 +67,29 @@ record EndpointChangeBenchmark(Path manifests, int many, int changes, ProgressPr
     private static final Pattern BYTES = Pattern.compile("bytes (\\d+)");
 
     /** The resources used so far. CPU times are in milliseconds. */
-    private record Usage(double exporterCpu, double agentCpu, double importerCpu, double bytes) {
+    record Usage(double exporterCpu, double agentCpu, double importerCpu, double bytes) {
+        boolean isIdle(Duration period) {
+            return Math.max(exporterCpu, importerCpu) <= MAX_IDLE_LOAD * period.toMillis();
+        }
+
+        /**
+         * Subtracts the usage of an idle period.
+         *
+         * @throws LabException if any difference is not positive
+         */
+        Usage above(Usage idle, int services) {
+            var cost = minus(idle);
+            if (DoubleStream.of(cost.exporterCpu, cost.agentCpu, cost.importerCpu, cost.bytes)
+                    .anyMatch(each -> each <= 0)) {
+                throw new LabException(
+                        ("the measurement with %d Services is invalid, because the idle period"
+                                        + " (%s) used at least as much as the changes (%s); stop"
+                                        + " other programs, and run it again with more --changes")
+                                .formatted(services, idle, this));
+            }
+            return cost;
+        }
+
         Usage minus(Usage other) {
             return new Usage(
                     exporterCpu - other.exporterCpu,
@@ -132,6 +164,8 @@ record EndpointChangeBenchmark(Path manifests, int many, int changes, ProgressPr
         progress.print("exported %d Services; waiting for their imports".formatted(size));
         SingleNodeLab.awaitImports(member, size);
         SingleNodeLab.awaitImports(lab.host(), size);
+        progress.print("waiting until both clusters are idle");
+        awaitIdle(lab);
         progress.print("warming up");
         change(lab, clusterIp);
         progress.print("measuring the changes");
@@ -142,7 +176,9 @@ record EndpointChangeBenchmark(Path manifests, int many, int changes, ProgressPr
         var atEnd = usage(lab);
         progress.print("measuring the idle clusters");
         Await.sleep(elapsed);
-        var used = atEnd.minus(atStart).minus(usage(lab).minus(atEnd));
+        var idle = usage(lab).minus(atEnd);
+        var used = atEnd.minus(atStart).above(idle, size);
+        double seconds = elapsed.toMillis() / 1e3;
         int count = delays.size();
         return List.of(
                 new Measurement(
@@ -171,7 +207,26 @@ record EndpointChangeBenchmark(Path manifests, int many, int changes, ProgressPr
                         "importerCpuMillis",
                         "CPU time of the importing cluster",
                         Unit.LATENCY_MILLIS,
-                        used.importerCpu() / count));
+                        used.importerCpu() / count),
+                new Measurement(
+                        "idleCpuMillis",
+                        "CPU time of both idle clusters per second",
+                        Unit.LATENCY_MILLIS,
+                        (idle.exporterCpu() + idle.importerCpu()) / seconds));
+    }
+
+    /** Waits until the clusters have finished writing their objects and their audit logs. */
+    private static void awaitIdle(SingleNodeLab lab) {
+        Await.require(
+                IDLE_TIMEOUT,
+                ("the clusters did not become idle: a JVM still uses more than %.0f%% of a core;"
+                                + " stop other programs, or try fewer --services")
+                        .formatted(100 * MAX_IDLE_LOAD),
+                () -> {
+                    var before = usage(lab);
+                    Await.sleep(IDLE_WINDOW);
+                    return usage(lab).minus(before).isIdle(IDLE_WINDOW);
+                });
     }
 
     /** Moves the endpoint to the other pod and back, until there are enough changes. */

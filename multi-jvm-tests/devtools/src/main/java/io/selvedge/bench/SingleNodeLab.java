@@ -66,7 +66,7 @@ record SingleNodeLab(Lab host, Lab member) {
         return new ServiceExportManifests(prefix + "-" + number);
     }
 
-    /** Waits until a cluster has a number of imported EndpointSlices. */
+    /** Waits until a cluster has a number of ServiceImports that are ready. */
     static void awaitImports(Lab cluster, int count) {
         Await.require(
                 IMPORT_TIMEOUT,
@@ -76,10 +76,10 @@ record SingleNodeLab(Lab host, Lab member) {
                     Await.sleep(Duration.ofMillis(1_000 + 4L * count));
                     return cluster.runKubectl(
                                             "get",
-                                            "endpointslices",
-                                            "--no-headers",
-                                            "-lmulticluster.kubernetes.io/service-name")
+                                            "serviceimports",
+                                            "-ojsonpath={range .items[*]}{.status.conditions[0].status}{'\\n'}{end}")
                                     .lines()
+                                    .filter("True"::equals)
                                     .count()
                             >= count;
                 });
