@@ -199,7 +199,7 @@ final class ImportReconciler {
         var problems = new TreeSet<String>();
         // A cluster without global services needs no permissions for them.
         failures.messages(hasGlobalServices()).forEach(problems::add);
-        ImportWriteFailures.missingNamespaces(withoutNamespace).forEach(problems::add);
+        problems.addAll(ImportWriteFailures.missingNamespaces(withoutNamespace));
         return problems;
     }
 

@@ -7,9 +7,10 @@ import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.model.Backoff;
 import java.net.HttpURLConnection;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -88,16 +89,18 @@ final class ImportWriteFailures {
     }
 
     /** Returns a message for each namespace of the objects whose namespace does not exist. */
-    static Stream<String> missingNamespaces(NavigableSet<ImportKey> keys) {
+    static List<String> missingNamespaces(NavigableSet<ImportKey> keys) {
+        var messages = new ArrayList<String>();
         // Only the first key of each kind and namespace is visited, because each round calls this.
-        return Stream.iterate(
-                        keys.isEmpty() ? null : keys.first(),
-                        Objects::nonNull,
-                        key -> keys.ceiling(new ImportKey(key.kind(), key.namespace() + "\0", "")))
-                .map(key ->
-                        ("the global services of namespace %s have no objects and no"
-                                        + " ClusterIP, because that namespace does not exist in this"
-                                        + " cluster or is being deleted: run 'kubectl create namespace %1$s' to use them")
-                                .formatted(key.namespace()));
+        for (var key = keys.isEmpty() ? null : keys.first();
+                key != null;
+                key = keys.ceiling(new ImportKey(key.kind(), key.namespace() + "\0", ""))) {
+            messages.add(
+                    ("the global services of namespace %s have no objects and no ClusterIP, because"
+                                    + " that namespace does not exist in this cluster or is being"
+                                    + " deleted: run 'kubectl create namespace %1$s' to use them")
+                            .formatted(key.namespace()));
+        }
+        return messages;
     }
 }
