@@ -63,8 +63,7 @@ class ClusterSetDnsZoneTest {
                 SUZHOU,
                 exported(
                         withPorts(till(), TCP, UDP),
-                        new ClusterSetExport(
-                                2, none, none, none, List.of(IPV6), false, "")));
+                        new ClusterSetExport(2, none, none, none, List.of(IPV6), false, "")));
         assertThat(records(NAME, DnsType.AAAA)).containsExactly("30 " + IpAddress.parse("fd00::9"));
         assertThat(records(NAME, DnsType.SRV))
                 .containsExactly("1 0 100 42 " + NAME + ".")

@@ -167,7 +167,12 @@ class KubernetesStatusIT {
         var version = new ClusterVersionFile(state.resolve("version"));
         source =
                 new KubernetesIntentSource(
-                        access, EnumSet.allOf(IntentKind.class), _ -> List.of(), version, 0.5, status);
+                        access,
+                        EnumSet.allOf(IntentKind.class),
+                        _ -> List.of(),
+                        version,
+                        0.5,
+                        status);
         var effective = new EffectiveIntentBuilder(state.resolve("good"), _ -> List.of());
         source.start(declared -> {
             if (declared instanceof DeclaredObjects.Snapshot whole) {

@@ -83,8 +83,7 @@ final class ImportInputs {
                         .flatMap(each -> each.connectors().keySet().stream())
                         .map(view::clusterRoutes)
                         .toList();
-        var serviceCidrs =
-                settings.stream().flatMap(each -> each.serviceCidrs().stream()).toList();
+        var serviceCidrs = settings.stream().flatMap(each -> each.serviceCidrs().stream()).toList();
         var podCidrs = settings.stream().flatMap(each -> each.clusterCidrs().stream());
         this.families = familiesOrIpv4(serviceCidrs.stream());
         this.headlessFamilies = familiesOrIpv4(Stream.concat(serviceCidrs.stream(), podCidrs));

@@ -96,7 +96,7 @@ final class ImportReconciler {
                 }
             }
         }
-        }
+    }
 
     private void markChanged(ImportKey key) {
         markChanged(key, live.keys().contains(key) && desired.keys().contains(key));

@@ -49,8 +49,7 @@ final class ImportWriteFailures {
                         : "failed to write %s: %s"
                                 .formatted(
                                         key,
-                                        KubeApiConnectionConfig.describe(
-                                                failed, PERMISSION_HINT));
+                                        KubeApiConnectionConfig.describe(failed, PERMISSION_HINT));
         boolean forbidden = failed.getCode() == HttpURLConnection.HTTP_FORBIDDEN;
         long retryAt = millis + backoff.pause().toMillis();
         failures.put(key, new Failure(message, forbidden, foreign, backoff, retryAt));

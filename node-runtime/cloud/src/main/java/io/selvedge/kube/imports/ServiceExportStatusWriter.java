@@ -76,7 +76,11 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
     /** The hash of the conditions for one generation, and the earliest time to write them. */
     private record Attempt(String uid, long generation, String hash, long notBefore) {
         Attempt(Observed export, ArrayNode desired, long notBefore) {
-            this(export.uid(), export.generation(), Digests.shortHex(desired.toString()), notBefore);
+            this(
+                    export.uid(),
+                    export.generation(),
+                    Digests.shortHex(desired.toString()),
+                    notBefore);
         }
 
         boolean isFor(Observed export, ArrayNode desired) {
