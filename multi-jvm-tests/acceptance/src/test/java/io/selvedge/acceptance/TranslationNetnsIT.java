@@ -209,6 +209,8 @@ class TranslationNetnsIT {
     }
 
     private static void assertReports(Node hop, Node from, Node to, boolean v6, int ttl) {
+        // The kernel limits ICMP errors per destination, and all tests share these nodes.
+        hop.host.exec("sysctl -w net.ipv4.icmp_ratelimit=0 net.ipv6.icmp.ratelimit=0");
         var reporter = from.cluster.see(hop.cluster, hop.gateway(v6));
         var ping = "ping -n -c 1 -W 2 -t %d %s || true".formatted(ttl, from.see(to, v6));
         var error = Pattern.compile("From (\\S+) .*exceeded").matcher(from.pod.exec("sh", ping));
