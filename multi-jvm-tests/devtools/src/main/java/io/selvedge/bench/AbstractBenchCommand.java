@@ -23,10 +23,10 @@ abstract class AbstractBenchCommand implements Callable<Integer> {
 
     @Option(
             names = "--against",
-            paramLabel = "COMMIT",
+            paramLabel = "COMMIT|DIR",
             description =
-                    "Also build this commit, measure both builds alternately, and"
-                            + " show the ratios.")
+                    "Also build this commit, or the checkout in this directory, measure both"
+                            + " builds alternately, and show the ratios.")
     private @Nullable String against;
 
     @Option(
@@ -75,7 +75,7 @@ abstract class AbstractBenchCommand implements Callable<Integer> {
         if (against == null) {
             return null;
         }
-        var baseline = current.at(against);
+        var baseline = current.baseline(against);
         boolean built = false;
         try {
             progress.print("building " + baseline.name());

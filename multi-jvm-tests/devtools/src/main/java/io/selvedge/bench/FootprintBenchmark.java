@@ -13,11 +13,12 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the resources that an idle edge uses: memory one minute after the lab has converged, and
- * CPU time during the following minute. The edge with the most peers is measured.
+ * Measures the resources that an edge uses: CPU time from its start until the lab is healthy,
+ * memory one minute later, and idle CPU time during the following minute. The edge with the most peers is measured.
  *
  * @param manifests the lab's manifests, which are the same for every build
  */
@@ -34,17 +35,23 @@ record FootprintBenchmark(Path manifests, ProgressPrinter progress) implements B
     public List<Measurement> measure(GitCheckout build) {
         try {
             build.lab("up", "-f", manifests.toString());
+            var cpuTimesWhenHealthy = NetnsProcesses.cpuTimes();
             var edge = edge(build.lab("status", "-o", "json"));
             var network = build.lab("exec", edge, "--", "readlink", "/proc/self/ns/net").strip();
             progress.print("the lab has converged; observing " + edge + " for two minutes");
             Await.sleep(SETTLE_TIME);
-            return measureIdle(new NetnsProcesses(network));
+            var processes = new NetnsProcesses(network);
+            return measureIdle(
+                    processes, Objects.requireNonNull(cpuTimesWhenHealthy.get(processes)));
         } finally {
             build.removeLab();
         }
     }
 
-    private static List<Measurement> measureIdle(NetnsProcesses edge) {
+    private static List<Measurement> measureIdle(NetnsProcesses edge, Duration startCpu) {
+        var totalRss =
+                measurement("totalRss", "memory of all processes (RSS)", Unit.BYTES, edge.residentBytes());
+        var processes = measurement("processes", "  processes", Unit.COUNT, edge.all().size());
         var jvm = edge.jvm();
         var rss = measurement("rss", "JVM memory (RSS)", Unit.BYTES, jvm.bytes("VmRSS"));
         var anonymous =
@@ -59,10 +66,13 @@ record FootprintBenchmark(Path manifests, ProgressPrinter progress) implements B
         double writes = (edge.writes() - written) / seconds;
         var jars = JarSizes.of(jvm.id());
         return List.of(
+                totalRss,
+                processes,
                 rss,
                 anonymous,
                 threads,
-                measurement("cpu", "CPU time", Unit.MILLISECONDS, cpuTime.toMillis() / seconds),
+                measurement("startCpu", "CPU time until healthy", Unit.SECONDS, startCpu.toMillis() / 1e3),
+                measurement("cpu", "idle CPU time", Unit.MILLISECONDS, cpuTime.toMillis() / seconds),
                 measurement("writes", "write system calls", Unit.RATE, writes),
                 measurement("jars", "size of Selvedge jars", Unit.BYTES, jars.own()),
                 measurement("libraries", "size of library jars", Unit.BYTES, jars.libraries()));

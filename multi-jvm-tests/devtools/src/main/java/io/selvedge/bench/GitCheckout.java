@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 
 /**
  * A Selvedge source tree that is run through its own launcher script, which builds the tree when
- * necessary. It is either the tree of the running build, or an earlier commit in a temporary Git
- * worktree that {@link #close} removes.
+ * necessary. It is the tree of the running build, another checkout, or an earlier commit in a
+ * temporary Git worktree that {@link #close} removes.
  */
 public final class GitCheckout implements AutoCloseable {
     private static final int ERROR_TAIL_LINES = 20;
@@ -23,25 +23,47 @@ public final class GitCheckout implements AutoCloseable {
     /** The name of the lab that all benchmarks use. */
     static final String LAB = "bench";
 
+    private enum Kind {
+        CURRENT,
+        EXISTING_BASELINE,
+        TEMPORARY_BASELINE
+    }
+
     private final String name;
     private final Path directory;
-    private final boolean temporary;
+    private final Kind kind;
 
-    private GitCheckout(String name, Path directory, boolean temporary) {
+    private GitCheckout(String name, Path directory, Kind kind) {
         this.name = name;
         this.directory = directory;
-        this.temporary = temporary;
+        this.kind = kind;
     }
 
     /** Returns the Git checkout that contains the given directory. */
     public static GitCheckout containing(Path inside) {
+        return containing(inside, Kind.CURRENT);
+    }
+
+    private static GitCheckout containing(Path inside, Kind kind) {
         var top = Path.of(git(inside, "rev-parse", "--show-toplevel"));
-        return new GitCheckout(git(top, "describe", "--always", "--dirty"), top, false);
+        return new GitCheckout(git(top, "describe", "--always", "--dirty"), top, kind);
     }
 
     /** Returns the Git checkout of the running build. */
     static GitCheckout current() {
         return containing(Path.of(System.getProperty("selvedge.dist", "")).toAbsolutePath());
+    }
+
+    /**
+     * Returns the build to compare this one with. The caller must close the result.
+     *
+     * @param source the top directory of another checkout, which is used in place and keeps its
+     *     build output, or else a Git revision for {@link #at}
+     */
+    GitCheckout baseline(String source) {
+        return Files.isRegularFile(Path.of(source, "selvedge"))
+                ? containing(Path.of(source), Kind.EXISTING_BASELINE)
+                : at(source);
     }
 
     /**
@@ -54,7 +76,7 @@ public final class GitCheckout implements AutoCloseable {
         var hash = git(directory, "rev-parse", "--verify", "--short", commit + "^{commit}");
         try {
             var tree = Files.createTempDirectory("selvedge-" + hash + "-");
-            var checkout = new GitCheckout(hash, tree, true);
+            var checkout = new GitCheckout(hash, tree, Kind.TEMPORARY_BASELINE);
             boolean done = false;
             try {
                 git(directory, "worktree", "add", "--detach", tree.toString(), hash);
@@ -84,7 +106,7 @@ public final class GitCheckout implements AutoCloseable {
     }
 
     boolean isBaseline() {
-        return temporary;
+        return kind != Kind.CURRENT;
     }
 
     public Path file(String path) {
@@ -143,7 +165,7 @@ public final class GitCheckout implements AutoCloseable {
      */
     @Override
     public void close() {
-        if (temporary) {
+        if (kind == Kind.TEMPORARY_BASELINE) {
             InterruptGuard.runCleanup(
                     () -> git(directory, "worktree", "remove", "--force", directory.toString()));
         }

@@ -10,6 +10,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * The processes in one network namespace. In a lab, these are all the processes of one node.
@@ -24,13 +26,26 @@ record NetnsProcesses(String network) {
     }
 
     List<ProcessStats> all() {
+        return everyProcess().stream()
+                .filter(process -> network.equals(process.link("ns/net")))
+                .toList();
+    }
+
+    /** Returns the result of {@link #cpuTime} for every network namespace of the host. */
+    static Map<NetnsProcesses, Duration> cpuTimes() {
+        return everyProcess().stream()
+                .collect(
+                        Collectors.toMap(
+                                process -> new NetnsProcesses(process.link("ns/net")),
+                                ProcessStats::cpuTime,
+                                Duration::plus));
+    }
+
+    private static List<ProcessStats> everyProcess() {
         try (var directories = Files.newDirectoryStream(PROC, "[0-9]*")) {
             var all = new ArrayList<ProcessStats>();
             for (var directory : directories) {
-                var process = new ProcessStats(directory);
-                if (network.equals(process.link("ns/net"))) {
-                    all.add(process);
-                }
+                all.add(new ProcessStats(directory));
             }
             return all;
         } catch (IOException unreadable) {
@@ -52,6 +67,14 @@ record NetnsProcesses(String network) {
      */
     long writes() {
         return all().stream().mapToLong(ProcessStats::writes).sum();
+    }
+
+    /**
+     * Returns the sum of the processes' resident memory in bytes. A page that several processes
+     * share is counted once for each of them.
+     */
+    long residentBytes() {
+        return all().stream().mapToLong(ProcessStats::residentBytes).sum();
     }
 
     ProcessStats jvm() {

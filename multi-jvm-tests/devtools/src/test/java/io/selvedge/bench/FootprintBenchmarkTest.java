@@ -39,6 +39,9 @@ class FootprintBenchmarkTest {
         assertThat(here.jvm().link("exe")).endsWith("/java");
         assertThat(here.cpuTime()).isGreaterThanOrEqualTo(SELF.cpuTime());
         assertThat(SELF.cpuTime()).isPositive();
+        var ownCpuTime = SELF.cpuTime();
+        assertThat(NetnsProcesses.cpuTimes().get(here)).isGreaterThanOrEqualTo(ownCpuTime);
+        assertThat(here.residentBytes()).isGreaterThan(SELF.bytes("RssAnon"));
         assertThat(new NetnsProcesses("net:[0]").all()).isEmpty();
         assertThat(new ProcessStats(Path.of("/proc/0")).cpuTime()).isEqualTo(Duration.ZERO);
     }

@@ -48,6 +48,18 @@ class GitCheckoutTest {
     }
 
     @Test
+    void usesAnotherCheckoutInPlaceAndKeepsIt(@TempDir Path other) {
+        git("worktree", "add", "--detach", other.toString(), "HEAD~1");
+        try (var current = GitCheckout.containing(directory);
+                var baseline = current.baseline(other.toString())) {
+            assertThat(baseline.selvedge("lab")).isEqualTo("old lab\n");
+            assertThat(baseline.isBaseline()).isTrue();
+            assertThat(current.isBaseline()).isFalse();
+        }
+        assertThat(other.resolve("selvedge")).exists();
+    }
+
+    @Test
     void marksNameDirtyWhenTreeHasUncommittedChanges() throws IOException {
         assertThat(GitCheckout.containing(directory).name()).matches("[0-9a-f]+");
         Files.writeString(directory.resolve("selvedge"), "#!/bin/sh\n");
