@@ -37,14 +37,14 @@ public final class AckedCommandCache {
      * @param named the {@link FabricMemberIndex#named} entries of the directory
      */
     record RoutedServices(
-            PersistentSortedMap<ServiceIntent> parts,
+            PersistentSortedMap<String, ServiceIntent> parts,
             Map<String, Subject> nodes,
             Map<String, EntityId> named,
             Set<String> pending) {}
 
     /** Returns the parts that may need a command, or null if all must be examined. */
     @Nullable SortedSet<String> unsettledServices(
-            PersistentSortedMap<ServiceIntent> parts,
+            PersistentSortedMap<String, ServiceIntent> parts,
             Map<String, Subject> nodes,
             Map<String, EntityId> named) {
         if (routedServices == null

@@ -56,7 +56,7 @@ import java.util.TreeSet;
  */
 public final class IntentRouter {
     private final Intent intent;
-    private final PersistentSortedMap<ServiceIntent> serviceParts;
+    private final PersistentSortedMap<String, ServiceIntent> serviceParts;
     private final SortedMap<String, NodeKeys> keys;
     private final SortedSet<String> revoked;
     private final String digest;

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IntentRouterCache {
     private final MemoizingCache<PlacedService, ServiceSpec> specs = new MemoizingCache<>();
-    private PersistentSortedMap<ServiceIntent> services = PersistentSortedMap.empty();
-    private PersistentSortedMap<ServiceIntent> parts = PersistentSortedMap.empty();
+    private PersistentSortedMap<String, ServiceIntent> services = PersistentSortedMap.empty();
+    private PersistentSortedMap<String, ServiceIntent> parts = PersistentSortedMap.empty();
     private @Nullable List<String> partNames;
     private @Nullable DigestInput last;
     private String digest = "";
@@ -39,7 +39,7 @@ public final class IntentRouterCache {
     /** The parts of {@link #checkedParts} that {@link #checkedNames} lacks. */
     private final SortedSet<String> unnamed = new TreeSet<>();
 
-    private PersistentSortedMap<ServiceIntent> checkedParts = PersistentSortedMap.empty();
+    private PersistentSortedMap<String, ServiceIntent> checkedParts = PersistentSortedMap.empty();
     private Map<String, EntityId> checkedNames = Map.of();
 
     /**
@@ -81,7 +81,7 @@ public final class IntentRouterCache {
     }
 
     /** Returns the services as they are published, with large services split into parts. */
-    PersistentSortedMap<ServiceIntent> split(Intent intent) {
+    PersistentSortedMap<String, ServiceIntent> split(Intent intent) {
         var now = PersistentSortedMap.copyOf(intent.services());
         var next = parts;
         for (var id : now.changedKeys(services)) {
@@ -92,7 +92,7 @@ public final class IntentRouterCache {
                             : ServiceRecordSplitter.split(id, service);
             var names = new HashSet<>(own.keySet());
             names.add(id);
-            names.addAll(parts.withPrefix(ServiceRecordSplitter.partPrefix(id)).keySet());
+            names.addAll(PersistentSortedMap.withPrefix(parts, ServiceRecordSplitter.partPrefix(id)).keySet());
             for (var name : names) {
                 if (parts.containsKey(name) != own.containsKey(name)) {
                     partNames = null;
@@ -107,7 +107,7 @@ public final class IntentRouterCache {
     }
 
     /** Returns the service parts that the directory does not list yet. */
-    List<String> unnamedServices(PersistentSortedMap<ServiceIntent> now, FabricMemberIndex known) {
+    List<String> unnamedServices(PersistentSortedMap<String, ServiceIntent> now, FabricMemberIndex known) {
         unnamed.addAll(
                 checkedNames.equals(known.named()) ? now.changedKeys(checkedParts) : now.keySet());
         unnamed.removeIf(name -> !now.containsKey(name) || known.isNamed(EntityKind.SERVICE, name));

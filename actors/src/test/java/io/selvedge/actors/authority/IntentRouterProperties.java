@@ -36,7 +36,7 @@ class IntentRouterProperties {
         var cache = new IntentRouterCache();
         var acked = new AckedCommandCache();
         var ackedInFull = new AckedCommandCache();
-        var services = PersistentSortedMap.<ServiceIntent>empty();
+        var services = PersistentSortedMap.<String, ServiceIntent>empty();
         var directory = FabricMemberIndex.EMPTY;
         for (int step = 0; step < 40; step++) {
             var name = "s" + random.nextInt(4);

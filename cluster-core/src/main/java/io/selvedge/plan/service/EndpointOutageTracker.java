@@ -57,7 +57,7 @@ public final class EndpointOutageTracker {
     static final long RELAPSE_MILLIS = 2 * KUBELET_SYNC_MILLIS;
 
     private final Map<PublishedPod, Pod> published = new HashMap<>();
-    private PersistentSortedMap<ServiceIntent> previous = PersistentSortedMap.empty();
+    private PersistentSortedMap<String, ServiceIntent> previous = PersistentSortedMap.empty();
     private Map<Endpoint, State> unready = Map.of();
     private Set<String> failedPods = Set.of();
     private long due = Long.MAX_VALUE;

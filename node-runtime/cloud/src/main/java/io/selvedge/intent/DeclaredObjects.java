@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
+import io.selvedge.model.PersistentSortedMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -32,7 +33,7 @@ public sealed interface DeclaredObjects {
 
         private Stream<DeclaredObject> withPrefix(String prefix) {
             return declarations instanceof IndexedDeclarations indexed
-                    ? indexed.byTitle().withPrefix(prefix).values().stream()
+                    ? PersistentSortedMap.withPrefix(indexed.byTitle(), prefix).values().stream()
                     : declarations.stream()
                             .filter(each -> !each.isForPolicies() || IntentKind.isPolicyKey(prefix))
                             .filter(each -> each.title().startsWith(prefix));

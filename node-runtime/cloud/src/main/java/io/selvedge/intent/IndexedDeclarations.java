@@ -16,9 +16,9 @@ public final class IndexedDeclarations extends AbstractList<DeclaredObject> {
     public static final IndexedDeclarations EMPTY =
             new IndexedDeclarations(PersistentSortedMap.empty());
 
-    private final PersistentSortedMap<DeclaredObject> byTitle;
+    private final PersistentSortedMap<String, DeclaredObject> byTitle;
 
-    private IndexedDeclarations(PersistentSortedMap<DeclaredObject> byTitle) {
+    private IndexedDeclarations(PersistentSortedMap<String, DeclaredObject> byTitle) {
         this.byTitle = byTitle;
     }
 
@@ -32,7 +32,7 @@ public final class IndexedDeclarations extends AbstractList<DeclaredObject> {
         return new IndexedDeclarations(byTitle.with(title, null));
     }
 
-    PersistentSortedMap<DeclaredObject> byTitle() {
+    PersistentSortedMap<String, DeclaredObject> byTitle() {
         return byTitle;
     }
 

@@ -71,7 +71,7 @@ public record LastGoodObjects(
     /** Returns the declarations of some kinds, without visiting the others. */
     public List<DeclaredObject> ofKinds(List<IntentKind> kinds) {
         return kinds.stream()
-                .flatMap(kind -> index().withPrefix(kind.keyPrefix()).values().stream())
+                .flatMap(kind -> PersistentSortedMap.withPrefix(index(), kind.keyPrefix()).values().stream())
                 .map(AcceptedObject::declaration)
                 .toList();
     }
@@ -82,7 +82,7 @@ public record LastGoodObjects(
         return object == null ? null : object.declaration();
     }
 
-    private PersistentSortedMap<AcceptedObject> index() {
+    private PersistentSortedMap<String, AcceptedObject> index() {
         return PersistentSortedMap.copyOf(objects);
     }
 

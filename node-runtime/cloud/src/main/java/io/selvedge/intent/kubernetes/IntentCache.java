@@ -51,7 +51,7 @@ public final class IntentCache {
     private String confirmation = "";
 
     /** The objects of each kind that {@link #declarations} and {@link #problems} reflect. */
-    private final Map<IntentKind, PersistentSortedMap<ObjectCache.Entry>> indexed =
+    private final Map<IntentKind, PersistentSortedMap<String, ObjectCache.Entry>> indexed =
             new EnumMap<>(IntentKind.class);
 
     /** The objects that have an anomaly or a rejection, by kind and name. */

@@ -39,7 +39,7 @@ final class ObjectCache {
      */
     private static final Duration MAX_BATCH_DELAY = Duration.ofSeconds(10);
 
-    private PersistentSortedMap<Entry> objects = PersistentSortedMap.empty();
+    private PersistentSortedMap<String, Entry> objects = PersistentSortedMap.empty();
     private final long previousVersion;
     private final BulkDeletionLimit limit;
     private final SortedSet<String> pendingDeletions = new TreeSet<>();
@@ -142,7 +142,7 @@ final class ObjectCache {
     }
 
     /** Returns all cached objects, by name. */
-    PersistentSortedMap<Entry> objects() {
+    PersistentSortedMap<String, Entry> objects() {
         return objects;
     }
 

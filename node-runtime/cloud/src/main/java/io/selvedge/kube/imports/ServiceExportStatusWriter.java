@@ -57,7 +57,7 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
     private final Map<String, Attempt> attempts = new HashMap<>();
     private final Map<String, Long> dueAt = new HashMap<>();
     private final SortedMap<String, String> problems = new TreeMap<>();
-    private PersistentSortedMap<ServiceIntent> services = PersistentSortedMap.empty();
+    private PersistentSortedMap<String, ServiceIntent> services = PersistentSortedMap.empty();
     private @Nullable KubeApiClient client;
     private long retryAt = Long.MIN_VALUE;
 
