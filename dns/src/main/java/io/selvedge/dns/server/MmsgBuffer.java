@@ -45,13 +45,14 @@ final class MmsgBuffer {
     private static final int DATAGRAM = 48;
     private static final int MSG_DONTWAIT = 0x40;
 
+    /** Has the signature of the drivers' native calls, so that the JVM generates it only once. */
     @SuppressWarnings("restricted") // nodes run with native access enabled
     private static final MethodHandle CALL =
             Linker.nativeLinker()
                     .downcallHandle(
                             FunctionDescriptor.of(
                                     JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG,
-                                    JAVA_LONG));
+                                    JAVA_LONG, JAVA_LONG));
 
     private static final MemorySegment RECVMMSG =
             Linker.nativeLinker().defaultLookup().findOrThrow("recvmmsg");
@@ -145,7 +146,7 @@ final class MmsgBuffer {
                                     address + (long) first * HEADER,
                                     (long) slots,
                                     (long) MSG_DONTWAIT,
-                                    0L);
+                                    0L, 0L);
         } catch (RuntimeException | Error unchecked) {
             throw unchecked;
         } catch (Throwable never) {

@@ -179,21 +179,6 @@ class HostileHostIT extends HostileHost {
                 .isTrue();
     }
 
-    @Test
-    void toleratesFrozenIpMonitor() {
-        var monitor =
-                run("ip netns pids " + fabric.lab().netns("edge1").name())
-                        .lines()
-                        .flatMap(pid -> ProcessHandle.of(Long.parseLong(pid)).stream())
-                        .filter(each ->
-                                each.info().commandLine().orElse("").contains("ip -o monitor"))
-                        .findFirst()
-                        .orElseThrow();
-        assertRecovers(
-                "ip monitor stopped", "kill -STOP " + monitor.pid(), "ip link set ipsec0 down");
-        assertThat(Await.until(RECOVERY_TIMEOUT, () -> !monitor.isAlive())).isTrue();
-    }
-
     /**
      * Deletes several files in a row to show that they are recreated sooner than by the periodic
      * resync.

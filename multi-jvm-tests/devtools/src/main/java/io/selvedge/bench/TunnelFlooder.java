@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.driver.ChildProcess;
-import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.jvici.ViciClient;
 import io.selvedge.jvici.ViciMessage;
@@ -14,10 +12,10 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
+import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.HexFormat;
-import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 
@@ -79,16 +77,20 @@ final class TunnelFlooder {
      * prints one line per request.
      */
     private FloodGenerator.Sender echoes(int rate) throws IOException {
+        // The kernel kills fping when this thread exits.
         var fping =
-                ChildProcess.start(
-                        new CommandRunner(List.of()),
-                        List.of(
+                new ProcessBuilder(
+                                "setpriv",
+                                "--pdeathsig=KILL",
                                 "fping",
                                 "--loop",
                                 "--interval=0",
                                 "--timeout=10",
                                 "--period=" + 1_000.0 / rate,
-                                connector.fabricAddress().toString()));
+                                connector.fabricAddress().toString())
+                        .redirectErrorStream(true)
+                        .start()
+                        .inputReader(StandardCharsets.UTF_8);
         return _ -> {
             if (fping.readLine() == null) {
                 throw new IOException("fping exited unexpectedly");

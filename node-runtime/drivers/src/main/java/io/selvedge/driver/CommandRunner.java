@@ -2,14 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver;
 
+import io.selvedge.driver.netlink.Netlink;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -20,13 +23,15 @@ import java.util.stream.Collectors;
  * Runs host programs to completion, with limits on run time and output size. Programs run with
  * {@code LC_ALL=C}, so their messages are in English. Thread-safe.
  *
- * @param prefix the words to put before every command, such as {@code ip netns exec NS}; empty in
- *     production
+ * @param prefix the words to put before every command, such as those of {@link #inNamespace};
+ *     empty for the host
  * @param timeout the maximum run time of one command
  */
 public record CommandRunner(List<String> prefix, Duration timeout) {
     private static final int MAX_OUTPUT_BYTES = 32 << 20;
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
+
+    private static final String NAMESPACE_OPTION = "--net=";
 
     public CommandRunner {
         prefix = List.copyOf(prefix);
@@ -34,6 +39,52 @@ public record CommandRunner(List<String> prefix, Duration timeout) {
 
     public CommandRunner(List<String> prefix) {
         this(prefix, DEFAULT_TIMEOUT);
+    }
+
+    /** Returns a runner for the network namespace that is mounted at a path. */
+    public CommandRunner inNamespace(Path namespace) {
+        var words = new ArrayList<>(prefix);
+        words.addAll(List.of("nsenter", NAMESPACE_OPTION + namespace));
+        return new CommandRunner(words, timeout);
+    }
+
+    /**
+     * Runs a task in the network namespace in which this runner starts programs, and returns its
+     * result. This is much cheaper than running a program there. Sockets that the task opens remain
+     * in the namespace. The task must not start threads, because they would remain there too.
+     *
+     * <p>Only the namespaces of {@link #inNamespace} are recognized. Without one, the task runs on
+     * the calling thread.
+     */
+    public <T> T call(Callable<T> task) throws IOException {
+        var option = prefix.reversed().stream().filter(word -> word.startsWith(NAMESPACE_OPTION));
+        var path = option.findFirst().map(word -> word.substring(NAMESPACE_OPTION.length()));
+        var result =
+                new FutureTask<>(() -> {
+                    if (path.isPresent()) {
+                        Netlink.enterNamespace(Path.of(path.get()));
+                    }
+                    return task.call();
+                });
+        if (path.isPresent()) {
+            try {
+                Thread.ofPlatform().name("namespace").daemon().start(result);
+            } catch (OutOfMemoryError noThread) {
+                throw new IOException("failed to start a thread; check the limit of tasks", noThread);
+            }
+        } else {
+            result.run();
+        }
+        try {
+            return result.get();
+        } catch (ExecutionException failed) {
+            throw failed.getCause() instanceof IOException cause
+                    ? cause
+                    : new IOException(String.valueOf(failed.getCause()), failed);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while waiting for a network namespace");
+        }
     }
 
     /** The exit code and output of a finished program. */

@@ -23,6 +23,8 @@ import io.selvedge.dns.resolve.ResolveSettings;
 import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.icmp.EchoFormat;
+import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.jvici.ViciClient;
 import io.selvedge.membership.AkkaClusterManager;
@@ -132,7 +134,7 @@ public final class CdsTrainingCommand implements Callable<Integer> {
                         start(
                                 clusterSettings(EDGE, port, "site", Role.EDGE),
                                 ClusterComponent.NONE);
-                var _ = new KernelMonitor(new CommandRunner(List.of()), Set.of())) {
+                var _ = new KernelMonitor(Set.of())) {
             awaitClusterUp(cloud);
             awaitClusterUp(edge);
             if (authority != null) {
@@ -144,6 +146,13 @@ public final class CdsTrainingCommand implements Callable<Integer> {
             ClassPreloader.loadJarsOf(
                     Node.class, CommandRunner.class, View.class, ViciClient.class, DnsServer.class);
             resolve(port);
+            var _ =
+                    new SocketPinger(new CommandRunner(List.of()))
+                            .responders(
+                                    EchoFormat.of(null, 0),
+                                    List.of(IpAddress.parse("127.0.0.1")),
+                                    1,
+                                    100);
             exerciseReplication();
             exerciseActors(fabric);
             System.out.printf(

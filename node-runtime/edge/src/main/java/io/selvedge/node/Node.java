@@ -185,7 +185,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
             statusRegistry.flightRecorder().onFailure(flights::failed);
         }
         var probes = new ProbeCounts();
-        var kernel = new KernelMonitor(new CommandRunner(List.of()), settings.managedDevices());
+        var kernel = new KernelMonitor(settings.managedDevices());
         var dnsFallback =
                 new DnsFallbackController(
                         settings.dns(),
@@ -364,7 +364,6 @@ public final class Node implements LivenessCheck, AutoCloseable {
 
     @Override
     public void reportHung(Duration timeout) {
-        kernel.killSuspendedChildren();
         var unresponsive = statusRegistry.heartbeats().overdue(timeout);
         if (unresponsive.isEmpty()) {
             statusRegistry.faults().clear("threads");

@@ -7,6 +7,7 @@ import akka.actor.typed.Behavior;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.cni.CniDriver;
 import io.selvedge.driver.hostport.HostPortRestorer;
+import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.driver.ip.PathRouteDriver;
@@ -28,9 +29,9 @@ import io.selvedge.node.dns.DnsController;
 import io.selvedge.node.health.HealthActor;
 import io.selvedge.node.health.HostChecks;
 import io.selvedge.node.health.RelayDropTracer;
-import io.selvedge.node.paths.FpingProber;
-import io.selvedge.node.paths.FpingProber.Purpose;
 import io.selvedge.node.paths.HostNatTraversal;
+import io.selvedge.node.paths.IcmpProber;
+import io.selvedge.node.paths.IcmpProber.Purpose;
 import io.selvedge.node.paths.PathController;
 import io.selvedge.node.paths.PathsActor;
 import io.selvedge.node.paths.ProbeCounts;
@@ -102,8 +103,9 @@ record NodeWiring(
                         commands,
                         HostNetworkSettings.sysctls(),
                         forwarders,
-                        new ProbeNamespace(commands, settings.probeNamespace()));
-        var nft = new NftDriver(commands, settings.dataDir());
+                        new ProbeNamespace(commands, settings.probeNamespace()),
+                        kernel::routingRevision);
+        var nft = new NftDriver(commands, settings.dataDir(), kernel::nftablesRevision);
         var cni =
                 new CniDriver(
                         settings.cniConfDir(),
@@ -120,7 +122,8 @@ record NodeWiring(
         stages.add(
                 ReconcileStage.dependent(
                         "hosts",
-                        new HostNatRulesDriver(commands, settings.dataDir()),
+                        new HostNatRulesDriver(
+                                commands, settings.dataDir(), kernel::nftablesRevision),
                         NodeAddressNatRules::of));
         Runnable suspectDrift = () -> core.accept(new NodeInput.DriftSuspected());
         kernel.onChange(suspectDrift);
@@ -151,7 +154,7 @@ record NodeWiring(
                 new PathController.Dependencies(
                         daemons.relayBackend(),
                         daemons.directBackend(),
-                        new PathRouteDriver(new CommandRunner(List.of())),
+                        new PathRouteDriver(new CommandRunner(List.of()), kernel::routingRevision),
                         ledger,
                         statusRegistry.flightRecorder(),
                         identity.grant().isConnector() ? core.andThen(policer()) : core,
@@ -176,8 +179,8 @@ record NodeWiring(
 
     private PathController.ProberFactory probers(Purpose use, ProbeRate rate) {
         return (source, tos, listener) ->
-                new FpingProber(
-                        new CommandRunner(List.of()),
+                new IcmpProber(
+                        new SocketPinger(new CommandRunner(List.of())),
                         source,
                         tos,
                         use,
@@ -198,8 +201,8 @@ record NodeWiring(
                         host,
                         new ProbeNamespace(host, settings.probeNamespace()).inside(),
                         (where, source, near, listener) ->
-                                new FpingProber(
-                                        where,
+                                new IcmpProber(
+                                        new SocketPinger(where),
                                         source,
                                         0,
                                         near ? Purpose.IN_CLOUD : Purpose.HEALTH,

@@ -3,7 +3,7 @@
 package io.selvedge.sim.world;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.paths.FpingProber;
+import io.selvedge.node.paths.IcmpProber;
 import io.selvedge.node.paths.ProbeRate;
 import io.selvedge.node.paths.Prober;
 import io.selvedge.paths.ClusterProbe;
@@ -34,7 +34,7 @@ final class SimProber implements Prober {
     private final SimNode node;
     private final IpAddress source;
     private final boolean direct;
-    private final FpingProber.Listener listener;
+    private final IcmpProber.Listener listener;
     private final ProbeRate probeRate;
     private final Runnable onAlert = this::restart;
     private final Set<IpAddress> answering = new HashSet<>();
@@ -47,7 +47,7 @@ final class SimProber implements Prober {
             SimNode node,
             IpAddress source,
             boolean direct,
-            FpingProber.Listener listener,
+            IcmpProber.Listener listener,
             ProbeRate probeRate,
             long idleIntervalMillis) {
         this.idleIntervalMillis = idleIntervalMillis;
@@ -60,7 +60,7 @@ final class SimProber implements Prober {
     }
 
     /** Creates a prober for remote connectors, which probes at a constant rate. */
-    SimProber(SimNode node, IpAddress source, FpingProber.Listener listener, ClusterProbe kind) {
+    SimProber(SimNode node, IpAddress source, IcmpProber.Listener listener, ClusterProbe kind) {
         this(
                 node,
                 source,

@@ -4,6 +4,7 @@ package io.selvedge.driver.ip;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
+import io.selvedge.driver.KernelReadCache;
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResourceDiff;
@@ -13,10 +14,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -60,6 +61,20 @@ public final class IpDriver implements Driver<IpResource> {
     private List<IpResource.PodBridge> bridges = List.of();
 
     private List<Map<String, Object>> observedLinks = List.of();
+    private final KernelReadCache<HostListing> listings;
+    private final KernelReadCache<Optional<String>> foreignRoutes;
+
+    /**
+     * The state that the kernel announces when it changes, unlike sysctls and the state of other
+     * network namespaces.
+     *
+     * @param keys the keys of the managed devices, addresses, routes and rules
+     * @param kernelRoutes the routes that the kernel has created for addresses
+     */
+    private record HostListing(
+            List<Map<String, Object>> links,
+            List<String> keys,
+            List<Map<String, Object>> kernelRoutes) {}
 
     /**
      * The reason why the overlay could not be set up since the last call to {@link #observe}. It is
@@ -75,16 +90,30 @@ public final class IpDriver implements Driver<IpResource> {
      * @param forwarders the names of the devices that must forward packets, until a diff changes
      *     this set
      * @param probe the network namespace of the probe pod
+     * @param revision a {@link KernelMonitor#routingRevision}, so that an unchanged host is not
+     *     listed again
      */
     public IpDriver(
             CommandRunner commands,
             SortedSet<String> sysctls,
             SortedSet<String> forwarders,
-            ProbeNamespace probe) {
+            ProbeNamespace probe,
+            LongSupplier revision) {
+        this.listings = new KernelReadCache<>(revision);
+        this.foreignRoutes = new KernelReadCache<>(revision);
         this.probe = probe;
         this.commands = commands;
         this.sysctls = new TreeSet<>(sysctls);
         this.forwarders = new TreeSet<>(forwarders);
+    }
+
+    /** Creates a driver that lists the host every time. */
+    public IpDriver(
+            CommandRunner commands,
+            SortedSet<String> sysctls,
+            SortedSet<String> forwarders,
+            ProbeNamespace probe) {
+        this(commands, sysctls, forwarders, probe, KernelReadCache.UNMONITORED);
     }
 
     /** Returns the names of all sysctls that this driver may change for a forwarding device. */
@@ -104,11 +133,14 @@ public final class IpDriver implements Driver<IpResource> {
     public SortedSet<String> observe() throws IOException {
         overlayFault = null;
         var found = new ArrayList<IpResource>();
-        var listings = listState();
-        var links = IpJsonParser.objects(listings.getFirst());
-        IpJsonParser.devices(links).forEach(found::add);
+        var listing = listings.get(this::listHost);
+        var links = listing.links();
         observedLinks = links;
-        bridges = IpJsonParser.podBridges(links).toList();
+        var podBridges = IpJsonParser.podBridges(links).toList();
+        if (!podBridges.equals(bridges)) {
+            bridges = podBridges;
+            foreignRoutes.clear();
+        }
         for (var bridge : bridges) {
             if (new VethReattacher(commands).find(bridge, links).isEmpty()) {
                 found.add(bridge);
@@ -119,17 +151,8 @@ public final class IpDriver implements Driver<IpResource> {
                 found.add(pod);
             }
         }
-        var routes = IpJsonParser.objects(listings.get(1));
-        IpJsonParser.routes(routes).forEach(found::add);
-        IpJsonParser.edgeRoutes(routes).forEach(found::add);
-        IpJsonParser.uplinkRoutes(routes).forEach(found::add);
-        IpJsonParser.inboundOverlayRoutes(routes).forEach(found::add);
-        IpJsonParser.rules(IpJsonParser.objects(listings.get(2)), false).forEach(found::add);
-        if (IpJsonParser.isIpv6Supported()) {
-            IpJsonParser.rules(list("-6", "-d", "rule", "show"), true).forEach(found::add);
-        }
         var values = readSysctls();
-        var deviceFaults = deviceFaults(links, listings, values);
+        var deviceFaults = deviceFaults(listing, values);
         ForwardingSysctls.enabledDevices(forwarders, values)
                 .filter(each -> deviceFaults.isHealthy(each.device()))
                 .forEach(found::add);
@@ -138,7 +161,27 @@ public final class IpDriver implements Driver<IpResource> {
                 found.add(new IpResource.Sysctl(name, value));
             }
         });
-        return found.stream().map(IpResource::key).collect(Collectors.toCollection(TreeSet::new));
+        var keys = new TreeSet<>(listing.keys());
+        found.forEach(each -> keys.add(each.key()));
+        return keys;
+    }
+
+    private HostListing listHost() throws IOException {
+        var lines = commands.run(LIST_COMMANDS, "ip", "-j", "-d", "-batch", "-").lines().toList();
+        var links = IpJsonParser.objects(lines.getFirst());
+        var found = new ArrayList<IpResource>();
+        IpJsonParser.devices(links).forEach(found::add);
+        var routes = IpJsonParser.objects(lines.get(1));
+        IpJsonParser.routes(routes).forEach(found::add);
+        IpJsonParser.edgeRoutes(routes).forEach(found::add);
+        IpJsonParser.uplinkRoutes(routes).forEach(found::add);
+        IpJsonParser.inboundOverlayRoutes(routes).forEach(found::add);
+        IpJsonParser.rules(IpJsonParser.objects(lines.get(2)), false).forEach(found::add);
+        if (IpJsonParser.isIpv6Supported()) {
+            IpJsonParser.rules(list("-6", "-d", "rule", "show"), true).forEach(found::add);
+        }
+        var keys = found.stream().map(IpResource::key).toList();
+        return new HostListing(links, keys, IpJsonParser.objects(lines.get(3)));
     }
 
     @Override
@@ -153,7 +196,9 @@ public final class IpDriver implements Driver<IpResource> {
         if (diff.isEmpty()) {
             return;
         }
-        var links = links();
+        var links = listings.get(this::listHost).links();
+        listings.clear();
+        foreignRoutes.clear();
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpResource.PodBridge pods
                     && IpJsonParser.isForeignBridge(links, pods)) {
@@ -178,7 +223,7 @@ public final class IpDriver implements Driver<IpResource> {
         }
         writeSysctls(DeviceFaultDetector.ipv6Sysctls(diff));
         batch(batch.first());
-        probe(diff);
+        probe(diff, links);
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpResource.PodBridge pods) {
                 new VethReattacher(commands).reattach(pods, links);
@@ -262,9 +307,8 @@ public final class IpDriver implements Driver<IpResource> {
      * other changes.
      */
     private void repairDevices() throws IOException {
-        var listings = listState();
-        var links = IpJsonParser.objects(listings.getFirst());
-        var deviceFaults = deviceFaults(links, listings, readSysctls());
+        var listing = listings.get(this::listHost);
+        var deviceFaults = deviceFaults(listing, readSysctls());
         batch(
                 forwarders.stream()
                         .flatMap(each -> deviceFaults.bridgeFixes(each).stream())
@@ -273,7 +317,7 @@ public final class IpDriver implements Driver<IpResource> {
                 forwarders.stream()
                         .flatMap(each -> deviceFaults.sysctlFixes(each).stream())
                         .toList());
-        batch(linkFixes(links));
+        batch(linkFixes(listing.links()));
     }
 
     private List<String> linkFixes(List<Map<String, Object>> links) {
@@ -282,18 +326,9 @@ public final class IpDriver implements Driver<IpResource> {
                 .toList();
     }
 
-    private List<String> listState() throws IOException {
-        return commands.run(LIST_COMMANDS, "ip", "-j", "-d", "-batch", "-").lines().toList();
-    }
-
-    private DeviceFaultDetector deviceFaults(
-            List<Map<String, Object>> links, List<String> listings, Map<String, String> values)
-            throws IOException {
+    private DeviceFaultDetector deviceFaults(HostListing listing, Map<String, String> values) {
         return new DeviceFaultDetector(
-                links,
-                IpJsonParser.objects(listings.get(3)),
-                values,
-                sysctls.contains(FORWARDING_V6));
+                listing.links(), listing.kernelRoutes(), values, sysctls.contains(FORWARDING_V6));
     }
 
     private void writeSysctls(List<String> assignments) throws IOException {
@@ -315,19 +350,25 @@ public final class IpDriver implements Driver<IpResource> {
         if (overlayFault != null) {
             return overlayFault;
         }
-        var foreignRoutes = new ArrayList<>(overridingRoutes("-4"));
-        if (IpJsonParser.isIpv6Supported()) {
-            foreignRoutes.addAll(overridingRoutes("-6"));
-        }
-        if (!foreignRoutes.isEmpty()) {
-            return "a foreign route diverts pod traffic; remove it with 'ip route del %s table %d'"
-                    .formatted(foreignRoutes.getFirst(), HostNetworkSettings.PATH_TABLE);
-        }
         for (var pods : bridges) {
             var misattached = new VethReattacher(commands).describeMisattached(pods, observedLinks);
             if (misattached != null) {
                 return misattached;
             }
+        }
+        return foreignRoutes.get(() -> Optional.ofNullable(findForeignRoute())).orElse(null);
+    }
+
+    private @Nullable String findForeignRoute() throws IOException {
+        var overriding = new ArrayList<>(overridingRoutes("-4"));
+        if (IpJsonParser.isIpv6Supported()) {
+            overriding.addAll(overridingRoutes("-6"));
+        }
+        if (!overriding.isEmpty()) {
+            return "a foreign route diverts pod traffic; remove it with 'ip route del %s table %d'"
+                    .formatted(overriding.getFirst(), HostNetworkSettings.PATH_TABLE);
+        }
+        for (var pods : bridges) {
             for (boolean v6 : pods.podCidrs().stream().map(Cidr::isV6).distinct().toList()) {
                 var family = v6 ? "-6" : "-4";
                 var conflict =
@@ -402,10 +443,12 @@ public final class IpDriver implements Driver<IpResource> {
         }
     }
 
-    private void probe(HostResourceDiff<IpResource> diff) throws IOException {
+    private void probe(HostResourceDiff<IpResource> diff, List<Map<String, Object>> links)
+            throws IOException {
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpResource.ProbePod pod) {
-                probe.create(pod);
+                var veth = ProbeNamespace.VETH_NAME;
+                probe.create(pod, links.stream().anyMatch(link -> veth.equals(link.get("ifname"))));
                 return;
             }
         }
@@ -414,10 +457,6 @@ public final class IpDriver implements Driver<IpResource> {
                 probe.remove();
             }
         }
-    }
-
-    private List<Map<String, Object>> links() throws IOException {
-        return list("-d", "address", "show");
     }
 
     private List<Map<String, Object>> list(String... arguments) throws IOException {
@@ -463,23 +502,9 @@ public final class IpDriver implements Driver<IpResource> {
     }
 
     private Map<String, String> readSysctls() throws IOException {
-        var command = new ArrayList<>(List.of("sysctl"));
-        command.addAll(sysctls);
-        for (var device : forwarders) {
-            command.addAll(settingsOf(device));
-        }
-        if (command.size() == 1) {
-            return Map.of();
-        }
-        var values = new TreeMap<String, String>();
-        // Ignore the exit code and stderr, which only report sysctls that do not exist yet.
-        commands.attempt(Map.of(), "", command)
-                .stdout()
-                .lines()
-                .filter(line -> line.contains(" = "))
-                .map(line -> line.split(" = ", 2))
-                .forEach(part -> values.put(part[0], part[1].strip()));
-        return values;
+        var names = new ArrayList<>(sysctls);
+        forwarders.forEach(device -> names.addAll(settingsOf(device)));
+        return commands.call(() -> Sysctls.read(names));
     }
 
     private static String[] ip(String option, String... arguments) {

@@ -2,14 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
-import io.selvedge.driver.ChildProcess;
-import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.driver.netlink.NetlinkMessage;
-import io.selvedge.plan.HostNetworkSettings;
+import io.selvedge.driver.netlink.Poller;
 import io.selvedge.ratelimit.Throttle;
 import io.selvedge.ratelimit.TokenBucketRate;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -22,22 +21,21 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
-import java.util.function.Predicate;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Watches kernel netlink events and notifies listeners when Selvedge's network state may have
  * drifted: a managed device, address, route, rule or nftables element was removed, forwarding was
  * disabled on a device, or a foreign route appeared in the path routing table.
  *
- * <p>Events come from ip-monitor(8) and from nftables ({@link NftEvent}). Most events are additions
+ * <p>One thread reads the events of rtnetlink ({@link RoutingEvents}) and of nftables ({@link
+ * NftEvent}). Most events are additions
  * made by this node and are ignored. Notifications are debounced to at most one per second, because
- * listeners resync everything anyway. While either event source is unavailable, listeners are
- * notified every 5 seconds.
+ * listeners resync everything anyway. If events are lost, all listeners are notified. While
+ * the sockets cannot be opened, they are notified every 5 seconds.
  */
 public final class KernelMonitor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KernelMonitor.class);
@@ -50,14 +48,8 @@ public final class KernelMonitor implements AutoCloseable {
 
     private static final Duration MIN_NOTIFY_INTERVAL = Duration.ofSeconds(1);
 
-    /** The interval between notifications while an event source is unavailable. */
+    /** The interval between notifications while the sockets cannot be opened. */
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
-
-    /**
-     * The minimum time for which a source of kernel events, such as {@code ip monitor}, is expected
-     * to run. If it exits sooner, its restart is delayed by this duration to avoid a crash loop.
-     */
-    private static final Duration MIN_UPTIME = Duration.ofMinutes(2);
 
     /**
      * The name of the packet filter's nftables table, which is also the name prefix of Selvedge's
@@ -65,35 +57,16 @@ public final class KernelMonitor implements AutoCloseable {
      */
     private static final String FILTER_TABLE = "selvedge";
 
-    /**
-     * Matches the {@code ip monitor} line for a new foreign routing rule, which could divert fabric
-     * traffic.
-     */
-    static final Pattern FOREIGN_RULE =
-            Pattern.compile(
-                    "\\d+:\t(?:not )?from (?!.* proto %d\\b).*".formatted(IpBatch.PROTOCOL));
-
-    /**
-     * Matches the {@code ip monitor} line for a deleted route or routing rule. Group 1 is the
-     * routing table number.
-     */
-    static final Pattern TABLE_DELETION =
-            Pattern.compile("Deleted .* (?:table|lookup) (\\d+)\\b.*");
-
-    /** Matches the start of the {@code ip monitor} line for a link. Group 1 is its name. */
-    private static final Pattern LINK =
-            Pattern.compile("(?:Deleted )?\\d+: ([^ :@]+)(?:@\\S+)?: <");
-
-    private static final List<String> IP_MONITOR_COMMAND =
-            List.of("ip", "-o", "monitor", "link", "address", "route", "rule", "netconf");
-
-    private final CommandRunner commands;
+    private final RoutingEvents routingEvents;
+    private final RoutingEvents.RoutingListener routingListener = new RoutingHandler();
+    private final NetlinkSubscription routing = new NetlinkSubscription();
+    private final NetlinkSubscription nftables = new NetlinkSubscription();
+    private volatile @Nullable Poller poller;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> foreignListeners = new CopyOnWriteArrayList<>();
     private final Map<String, Runnable> quotaListeners = new ConcurrentHashMap<>();
-    private final Map<String, Runnable> routeLossListeners = new ConcurrentHashMap<>();
+    private final Map<Integer, Runnable> routeLossListeners = new ConcurrentHashMap<>();
     private final Map<String, IntConsumer> tableListeners = new ConcurrentHashMap<>();
-    private final Set<ChildProcess> running = ConcurrentHashMap.newKeySet();
     private final AtomicLong changes = new AtomicLong();
     private final AtomicLong foreignRuleChanges = new AtomicLong();
     private volatile Consumer<NetlinkMessage> deletedRuleListener = _ -> {};
@@ -105,16 +78,13 @@ public final class KernelMonitor implements AutoCloseable {
     private final Throttle foreignThrottle = foreignRuleThrottle();
 
     /**
-     * Starts monitoring. Events of nftables are read in the network namespace of the calling
-     * thread.
+     * Starts monitoring the network namespace of the calling thread.
      *
      * @param devices the names of the managed network devices
      */
-    public KernelMonitor(CommandRunner commands, Set<String> devices) {
-        this.commands = commands;
-        var driftFilter = driftFilter(devices).asMatchPredicate();
-        start("ip-monitor", () -> listenToIp(driftFilter));
-        start("nft-monitor", this::listenToNft);
+    public KernelMonitor(Set<String> devices) {
+        routingEvents = new RoutingEvents(devices);
+        Thread.ofPlatform().daemon().name("kernel-monitor").start(this::supervise);
     }
 
     /**
@@ -124,30 +94,6 @@ public final class KernelMonitor implements AutoCloseable {
      */
     static Throttle foreignRuleThrottle() {
         return new Throttle(new TokenBucketRate(1, 120, 11), new TokenBucketRate(1, 5, 1));
-    }
-
-    /**
-     * Returns a pattern for the lines of {@code ip -o monitor} that indicate drift of managed
-     * devices, addresses, routes or rules.
-     */
-    static Pattern driftFilter(Set<String> devices) {
-        var names =
-                Stream.concat(devices.stream(), Stream.of(ProbeNamespace.VETH_NAME))
-                        .map(Pattern::quote)
-                        .collect(Collectors.joining("|"));
-        return Pattern.compile(
-                """
-                (?x) Deleted\\ (?: \\d+:\\ (?:%1$s)[\\ :@].* | \\d+:\\t.* | .*\\ proto\\ %2$d\\ .* )
-                | Deleted\\ \\d+:\\ veth.*\\ master\\ (?:%1$s)\\ .*
-                | Deleted\\ \\S+\\ dev\\ (?:%1$s)\\ proto\\ kernel\\ .*
-                | \\d+:\\ (?:%1$s)[:@][^<]*<(?![^>]*\\bUP\\b).*
-                | \\d+:\\ (?:%1$s):[^<]*<[^>]*BROADCAST[^>]*NOARP.*
-                | \\d+:\\ veth[^<]*<(?![^>]*\\bUP\\b).*\\ master\\ (?:%1$s)\\ .*
-                | \\d+:\\ (?:%1$s)[:@][^<]*<[^>]*>\\ mtu\\ (?:1[0-3]\\d\\d|\\d{1,3})\\ .*
-                | (?!.*\\ proto\\ %2$d\\ ).*\\ table\\ %3$d\\ .*
-                | inet6?\\ (?:%1$s|all)\\ .*(?: forwarding\\ off | rp_filter\\ (?:strict|loose) ).*
-                """
-                        .formatted(names, IpBatch.PROTOCOL, HostNetworkSettings.PATH_TABLE));
     }
 
     /**
@@ -189,20 +135,25 @@ public final class KernelMonitor implements AutoCloseable {
      * its routing rule.
      */
     public void onRouteLoss(int table, Runnable listener) {
-        routeLossListeners.put(Integer.toString(table), listener);
+        routeLossListeners.put(table, listener);
     }
 
     /**
-     * Kills any monitor child process that a signal has suspended, so that it is restarted. Call
-     * this periodically.
+     * Returns a number that differs from all earlier results if a link, address, route or routing
+     * rule has changed before the call, even if the event has not been read yet.
      */
-    public void killSuspendedChildren() {
-        running.forEach(ChildProcess::killIfSuspended);
+    public long routingRevision() {
+        return routing.revision();
+    }
+
+    /** Returns a number like {@link #routingRevision} for the transactions of nftables. */
+    public long nftablesRevision() {
+        return nftables.revision();
     }
 
     /**
      * Returns a counter that increases whenever the devices, addresses or routes of this host may
-     * have changed.
+     * have changed. New routes into this node's tunnels do not count.
      */
     public long changes() {
         return changes.get();
@@ -256,91 +207,127 @@ public final class KernelMonitor implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        running.forEach(ChildProcess::close);
+        var waiting = poller;
+        if (waiting != null) {
+            waiting.wake();
+        }
     }
 
-    /** A source of kernel events, which dispatches events until it fails or exits. */
-    private interface EventSource {
-        void run() throws IOException;
-    }
-
-    private void start(String name, EventSource source) {
-        Thread.ofPlatform().daemon().name(name).start(() -> supervise(name, source));
-    }
-
-    private void supervise(String name, EventSource source) {
-        long restartAt = System.nanoTime();
-        while (!closed) {
-            long started = System.nanoTime();
-            if (started - restartAt >= 0) {
+    private void supervise() {
+        for (boolean failed = false; !closed; failed = true) {
+            try (var waiting = new Poller();
+                    var routes = Netlink.routingEvents(RoutingEvents.GROUPS);
+                    var tables = new Netlink(Netlink.NFTABLES_GROUP)) {
+                poller = waiting;
+                routing.attach(routes);
+                nftables.attach(tables);
                 try {
-                    source.run();
-                } catch (IOException broken) {
-                    LOG.warn("failed to monitor kernel network events: {}", broken.getMessage());
+                    listen(waiting, routes.descriptor(), tables.descriptor());
+                } finally {
+                    routing.attach(null);
+                    nftables.attach(null);
                 }
-                if (System.nanoTime() - started < MIN_UPTIME.toNanos() && !closed) {
-                    restartAt = System.nanoTime() + MIN_UPTIME.toNanos();
-                    LOG.warn(
-                            "{} exited shortly after starting; resyncing every 5 s until it"
-                                    + " runs again",
-                            name);
-                }
+            } catch (IOException | RuntimeException broken) {
+                LOG.atLevel(failed ? Level.DEBUG : Level.WARN)
+                        .setCause(broken)
+                        .log("failed to monitor kernel network events; resyncing every 5 s");
+                onRoutingEventsMissed();
+                routeLossListeners.values().forEach(Runnable::run);
+                onTableEventsMissed();
+                LockSupport.parkNanos(POLL_INTERVAL.toNanos());
             }
-            notifyListeners();
+        }
+    }
+
+    /** Reads events until the monitor is closed. Changes before the call count as missed. */
+    private void listen(Poller waiting, int routes, int tables) throws IOException {
+        routingEvents.findDevices();
+        onRoutingEventsMissed();
+        onTableEventsMissed();
+        while (!closed) {
+            boolean draining = routing.hasOverflowed() || nftables.hasOverflowed();
+            var ready = waiting.await(draining ? 0 : Poller.FOREVER, routes, tables);
+            if (ready[0]) {
+                onRoutingDatagram(routing.next());
+            } else if (routing.endOverflow()) {
+                routingEvents.findDevices();
+                onRoutingDatagram(null);
+            }
+            if (ready[1]) {
+                onNftDatagram(nftables.next());
+            } else if (nftables.endOverflow()) {
+                onNftDatagram(null);
+            }
+        }
+    }
+
+    /** Handles a datagram of rtnetlink, or null if events were lost. */
+    private void onRoutingDatagram(@Nullable ByteBuffer events) {
+        if (events == null) {
+            onEvent(true, false);
+            onRoutingEventsMissed();
             routeLossListeners.values().forEach(Runnable::run);
-            linkListener.accept("");
-            tableListeners.values().forEach(listener -> listener.accept(0));
-            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+        } else {
+            NetlinkMessage.all(events).forEach(each -> routingEvents.read(each, routingListener));
         }
     }
 
-    /**
-     * Reads events from {@code ip monitor}. Notifies the listeners first, because changes may have
-     * been missed before the program started.
-     */
-    private void listenToIp(Predicate<String> driftFilter) throws IOException {
-        try (var started = ChildProcess.start(commands, IP_MONITOR_COMMAND)) {
-            running.add(started);
-            scheduleNotify();
-            runAfter(DEBOUNCE_DELAY.toNanos(), () -> linkListener.accept(""));
-            for (var line = started.readLine(); line != null; line = started.readLine()) {
-                changes.incrementAndGet();
-                var link = LINK.matcher(line);
-                if (link.lookingAt()) {
-                    linkListener.accept(link.group(1));
-                }
-                var loss = TABLE_DELETION.matcher(line);
-                if (loss.matches()) {
-                    routeLossListeners.getOrDefault(loss.group(1), () -> {}).run();
-                }
-                boolean foreign = FOREIGN_RULE.matcher(line).matches();
-                onEvent(foreign, foreign || driftFilter.test(line));
-            }
-            running.remove(started);
+    /** Handles a datagram of nftables, or null if events were lost. */
+    private void onNftDatagram(@Nullable ByteBuffer events) {
+        if (events == null) {
+            onEvent(true, true);
+            onTableEventsMissed();
+        } else {
+            NetlinkMessage.all(events).stream()
+                    .filter(NftEvent::isRuleDeletion)
+                    .forEach(deletedRuleListener);
+            NftEvent.read(events).forEach(this::handleNftEvent);
         }
     }
 
-    /**
-     * Reads nftables events from netlink. After the monitor is closed, this method returns when the
-     * next event arrives.
-     */
-    private void listenToNft() throws IOException {
-        try (var socket = new Netlink(Netlink.NFTABLES_GROUP)) {
-            scheduleNotify();
-            tableListeners.values().forEach(listener -> listener.accept(0));
-            for (var events = socket.next(); !closed; events = socket.next()) {
-                if (events == null) {
-                    onEvent(true, true);
-                    tableListeners.values().forEach(listener -> listener.accept(0));
-                    LockSupport.parkNanos(DEBOUNCE_DELAY.toNanos());
-                } else {
-                    NetlinkMessage.all(events).stream()
-                            .filter(NftEvent::isRuleDeletion)
-                            .forEach(deletedRuleListener);
-                    NftEvent.read(events).forEach(this::handleNftEvent);
-                }
-            }
+    private void onRoutingEventsMissed() {
+        scheduleNotify();
+        linkListener.accept("");
+    }
+
+    private void onTableEventsMissed() {
+        tableListeners.values().forEach(listener -> listener.accept(0));
+    }
+
+    private final class RoutingHandler implements RoutingEvents.RoutingListener {
+        @Override
+        public void onChange() {
+            countChange();
         }
+
+        @Override
+        public void onDrift() {
+            scheduleNotify();
+        }
+
+        @Override
+        public void onForeignRule() {
+            onEvent(true, false);
+        }
+
+        @Override
+        public void onLink(String name) {
+            linkListener.accept(name);
+        }
+
+        @Override
+        public void onLoss(int table) {
+            routeLossListeners.getOrDefault(table, () -> {}).run();
+        }
+
+        @Override
+        public boolean isDaemonTable(int table) {
+            return routeLossListeners.containsKey(table);
+        }
+    }
+
+    private void countChange() {
+        changes.incrementAndGet();
     }
 
     private void handleNftEvent(NftEvent event) {
@@ -383,7 +370,7 @@ public final class KernelMonitor implements AutoCloseable {
     }
 
     private void notifyListeners() {
-        changes.incrementAndGet();
+        countChange();
         if (!closed) {
             listeners.forEach(Runnable::run);
         }

@@ -4,6 +4,7 @@ package io.selvedge.driver.ip;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
+import io.selvedge.driver.KernelReadCache;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpResource;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -24,9 +26,17 @@ import java.util.stream.Stream;
  */
 public final class PathRouteDriver implements Driver<IpResource> {
     private final CommandRunner commands;
+    private final KernelReadCache<SortedSet<String>> keys;
 
+    /** Creates a driver that lists the routes every time. */
     public PathRouteDriver(CommandRunner commands) {
+        this(commands, KernelReadCache.UNMONITORED);
+    }
+
+    /** Creates a driver that lists the routes when a {@link KernelMonitor#routingRevision} changes. */
+    public PathRouteDriver(CommandRunner commands, LongSupplier revision) {
         this.commands = commands;
+        this.keys = new KernelReadCache<>(revision);
     }
 
     @Override
@@ -36,6 +46,10 @@ public final class PathRouteDriver implements Driver<IpResource> {
 
     @Override
     public SortedSet<String> observe() throws IOException {
+        return new TreeSet<>(keys.get(this::list));
+    }
+
+    private SortedSet<String> list() throws IOException {
         var protocol = Integer.toString(IpBatch.PROTOCOL);
         var routes =
                 commands.run("", "ip", "-j", "route", "show", "table", "all", "proto", protocol);

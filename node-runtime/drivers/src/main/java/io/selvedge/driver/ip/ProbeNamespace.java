@@ -4,18 +4,20 @@ package io.selvedge.driver.ip;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.netlink.Netlink;
+import io.selvedge.driver.netlink.NetlinkRequest;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpResource.ProbePod;
 import java.io.IOException;
-import java.io.InterruptedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -29,33 +31,20 @@ public record ProbeNamespace(CommandRunner commands, String name) {
     static final String ALIAS_PREFIX = "selvedge-probe:";
     public static final String VETH_NAME = "selvedge-probe";
 
+    private static final int AF_INET = 2;
+    private static final int AF_INET6 = 10;
+    private static final int RTA_DST = 1;
+
+    /** The offset of a route's prefix length in the header of its netlink message. */
+    private static final int DST_LEN_OFFSET = 17;
+
     /** Returns a command runner that runs programs inside the probe pod's network namespace. */
     public CommandRunner inside() {
-        var prefix = new ArrayList<>(commands.prefix());
-        prefix.addAll(List.of("nsenter", "--net=/run/netns/" + name));
-        return new CommandRunner(prefix, commands.timeout());
+        return commands.inNamespace(path());
     }
 
-    /**
-     * Runs a task on a new thread inside the probe pod's network namespace, and returns its result.
-     * This is much cheaper than running a program there. The task must not start threads, because
-     * they would remain in the namespace.
-     */
-    public <T> T call(Callable<T> task) throws IOException {
-        var result =
-                new FutureTask<>(() -> {
-                    Netlink.enterNamespace(Path.of("/run/netns", name));
-                    return task.call();
-                });
-        Thread.ofPlatform().name("probe-pod").daemon().start(result);
-        try {
-            return result.get();
-        } catch (ExecutionException failed) {
-            throw new IOException("failed to use the probe pod: " + failed.getCause(), failed);
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while waiting for the probe pod");
-        }
+    private Path path() {
+        return Path.of("/run/netns", name);
     }
 
     /**
@@ -64,24 +53,48 @@ public record ProbeNamespace(CommandRunner commands, String name) {
      * polled, because the host receives no kernel events from inside the namespace.
      */
     boolean isIntact(ProbePod pod) throws IOException {
-        var listed =
-                inside().attempt(
-                                Map.of(), "", List.of("ip", "-j", "route", "show", "table", "all"));
-        var routed =
-                IpJsonParser.objects(listed.exit() == 0 ? listed.stdout() : "").stream()
-                        .map(route ->
-                                IpJsonParser.cidr(
-                                        IpJsonParser.text(route, "dst"),
-                                        null,
-                                        route.containsKey("pref")))
-                        .collect(Collectors.toSet());
+        Set<Cidr> routed;
+        try {
+            routed = inside().call(ProbeNamespace::routes);
+        } catch (Netlink.NamespaceException missing) {
+            return false;
+        }
         return pod.podCidrs().stream()
                 .allMatch(
                         cidr -> routed.contains(cidr) && routed.contains(Cidr.of(cidr.base(), 0)));
     }
 
-    void create(ProbePod pod) throws IOException {
-        remove();
+    /** Returns the destinations of all IP routes in the namespace of the calling thread. */
+    private static Set<Cidr> routes() throws IOException {
+        var routes = new HashSet<Cidr>();
+        int header = RoutingEvents.ROUTE_HEADER_BYTES;
+        try (var netlink = Netlink.routing()) {
+            netlink.execute(
+                    new NetlinkRequest()
+                            .message(RoutingEvents.GET_ROUTE, NetlinkRequest.DUMP, 0, 0)
+                            .extendHeader(new byte[header]),
+                    route -> {
+                        if (route.family() == AF_INET || route.family() == AF_INET6) {
+                            // A default route has no destination attribute.
+                            var base = route.skip(header).get(RTA_DST).bytes();
+                            base = Arrays.copyOf(base, route.family() == AF_INET ? 4 : 16);
+                            int length = Byte.toUnsignedInt(route.header().get(DST_LEN_OFFSET));
+                            routes.add(Cidr.of(IpAddress.of(base), length));
+                        }
+                    });
+        }
+        return routes;
+    }
+
+    /**
+     * Creates the probe pod, and replaces any remains of an earlier one.
+     *
+     * @param hasVeth whether the host has the probe pod's veth
+     */
+    void create(ProbePod pod, boolean hasVeth) throws IOException {
+        if (hasVeth || Files.exists(path())) {
+            remove();
+        }
         batch(
                 List.of("ip", "-batch", "-"),
                 "netns add " + name,

@@ -2,26 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.netlink;
 
-import static java.lang.foreign.ValueLayout.JAVA_BYTE;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
-
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
-import java.math.BigInteger;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A netlink(7) socket for netfilter, in the network namespace of the thread that opened it. Calls
+ * A netlink(7) socket for netfilter or routing, in the network namespace of the thread that opened it. Calls
  * block and cannot be interrupted. Not thread-safe.
  */
 public final class Netlink implements AutoCloseable {
@@ -32,19 +23,14 @@ public final class Netlink implements AutoCloseable {
     private static final int NFT_GETCHAIN = 10 << 8 | 4;
     private static final int NFT_GETGEN = 10 << 8 | 16;
     private static final int NFT_GETOBJ = 10 << 8 | 19;
+    private static final int NFT_OBJECT_COUNTER = 1;
 
     private static final int AF_NETLINK = 16;
-    private static final int SOCK_RAW = 3;
-    private static final int SOCK_CLOEXEC = 0x80000;
     private static final int NETLINK_ROUTE = 0;
     private static final int NETLINK_NETFILTER = 12;
-    private static final int SOL_SOCKET = 1;
-    private static final int SO_SNDBUFFORCE = 32;
     private static final int SOL_NETLINK = 270;
     private static final int NETLINK_CAP_ACK = 10;
     private static final int NETLINK_GET_STRICT_CHK = 12;
-    private static final int MSG_DONTWAIT = 0x40;
-    private static final int O_CLOEXEC = 0x80000;
     private static final int CLONE_NEWNET = 0x40000000;
 
     /** The size of struct sockaddr_nl, in bytes. */
@@ -59,22 +45,11 @@ public final class Netlink implements AutoCloseable {
      */
     private static final int MAX_REQUEST_BYTES = 256 << 20;
 
-    /**
-     * The one native method handle through which all libc functions are called. Sharing it saves
-     * memory on edge nodes, because the JVM generates classes for each distinct native signature.
-     * One signature fits all the functions, because 64-bit Linux passes their arguments in
-     * registers and ignores unused ones.
-     */
-    @SuppressWarnings("restricted") // the JVM is started with native access enabled
-    private static final MethodHandle DOWNCALL =
-            Linker.nativeLinker()
-                    .downcallHandle(
-                            FunctionDescriptor.of(
-                                    JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG,
-                                    JAVA_LONG));
+    /** The receive buffer size of a socket that receives notifications, in bytes. */
+    private static final int NOTIFICATION_BUFFER_BYTES = 1 << 20;
 
     private final MemorySegment memory = Arena.ofAuto().allocate(MAX_DATAGRAM_BYTES, Long.BYTES);
-    private final ByteBuffer buffer = memory.asByteBuffer().order(ByteOrder.nativeOrder());
+    private final ByteBuffer buffer = Libc.bytes(memory);
     private final int socket;
     private final int port;
 
@@ -96,6 +71,13 @@ public final class Netlink implements AutoCloseable {
         }
     }
 
+    /** Signals that a network namespace does not exist or may not be entered. */
+    public static final class NamespaceException extends IOException {
+        private NamespaceException(Path namespace) {
+            super("failed to enter the network namespace " + namespace);
+        }
+    }
+
     /**
      * Opens a netfilter netlink socket.
      *
@@ -113,27 +95,33 @@ public final class Netlink implements AutoCloseable {
         return netlink;
     }
 
+    /** Opens an rtnetlink(7) socket that receives the notifications of some multicast groups. */
+    public static Netlink routingEvents(int groups) throws IOException {
+        return new Netlink(NETLINK_ROUTE, groups);
+    }
+
     private Netlink(int protocol, int groups) throws IOException {
-        socket = call("socket", AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, protocol, 0, 0);
+        socket = Libc.call("socket", AF_NETLINK, Libc.SOCK_RAW | Libc.CLOEXEC, protocol);
         buffer.putShort(0, (short) AF_NETLINK).putInt(8, groups).putInt(ADDRESS_SIZE, ADDRESS_SIZE);
         if (socket < 0
-                || call("bind", socket, memory.address(), ADDRESS_SIZE, 0, 0) < 0
-                || call(
+                || Libc.call("bind", socket, memory.address(), ADDRESS_SIZE) < 0
+                || Libc.call(
                                 "getsockname",
                                 socket,
                                 memory.address(),
-                                memory.address() + ADDRESS_SIZE,
-                                0,
-                                0)
+                                memory.address() + ADDRESS_SIZE)
                         < 0) {
             close();
             throw new IOException(
-                    "failed to open a netlink socket for nftables; check that the"
+                    "failed to open a netlink socket; check that the"
                             + " process has CAP_NET_ADMIN");
         }
         port = buffer.getInt(4);
-        setOption(SOL_SOCKET, SO_SNDBUFFORCE, MAX_REQUEST_BYTES);
+        setOption(Libc.SOL_SOCKET, Libc.SO_SNDBUFFORCE, MAX_REQUEST_BYTES);
         setOption(SOL_NETLINK, NETLINK_CAP_ACK, 1);
+        if (groups != 0) {
+            setOption(Libc.SOL_SOCKET, Libc.SO_RCVBUFFORCE, NOTIFICATION_BUFFER_BYTES);
+        }
     }
 
     /**
@@ -142,6 +130,16 @@ public final class Netlink implements AutoCloseable {
      */
     public int port() {
         return port;
+    }
+
+    /** Returns the file descriptor, for a {@link Poller}. */
+    public int descriptor() {
+        return socket;
+    }
+
+    /** Returns whether {@link #next} would return immediately. Any thread may call this method. */
+    public boolean hasNext() {
+        return Poller.isReadable(socket);
     }
 
     /**
@@ -162,8 +160,8 @@ public final class Netlink implements AutoCloseable {
             throws IOException {
         try (var arena = Arena.ofConfined()) {
             var bytes = arena.allocate(request.size());
-            MemorySegment.copy(request.array(), 0, bytes, JAVA_BYTE, 0, request.size());
-            if (call("send", socket, bytes.address(), request.size(), 0, 0) < 0) {
+            Libc.bytes(bytes).put(request.array(), 0, request.size());
+            if (Libc.call("send", socket, bytes.address(), request.size(), 0) < 0) {
                 throw new IOException(
                         "failed to send a netlink request of %d bytes to the kernel"
                                 .formatted(request.size()));
@@ -175,7 +173,7 @@ public final class Netlink implements AutoCloseable {
         // Stop only at the second failed read. After a receive buffer overflow, the first read
         // fails even though messages are still queued.
         for (int emptyReads = 0; emptyReads < 2; ) {
-            var datagram = receive(MSG_DONTWAIT);
+            var datagram = receive(Libc.MSG_DONTWAIT);
             emptyReads += datagram == null ? 1 : 0;
             for (var message :
                     datagram == null ? List.<NetlinkMessage>of() : NetlinkMessage.all(datagram)) {
@@ -194,7 +192,7 @@ public final class Netlink implements AutoCloseable {
         if (!ended || interrupted) {
             throw new IOException(
                     "the kernel's netlink reply is incomplete because another"
-                            + " program is changing the netfilter tables");
+                            + " program is changing the same tables");
         }
     }
 
@@ -235,22 +233,24 @@ public final class Netlink implements AutoCloseable {
                         .text(3, chain));
     }
 
-    /**
-     * Returns the sum of the packet counts of the counters in an nftables table whose names have a
-     * suffix. No other stateful object of the table may have that suffix.
-     */
-    public long packets(int family, String table, String suffix) throws IOException {
-        var packets = new long[1];
+    /** Receives the name and the values of an nftables counter. */
+    @FunctionalInterface
+    public interface CounterReader {
+        void read(String name, long packets, long bytes);
+    }
+
+    /** Passes each named counter of an nftables table to a reader. A missing table has none. */
+    public void counters(int family, String table, CounterReader reader) throws IOException {
         execute(
                 new NetlinkRequest()
                         .message(NFT_GETOBJ, NetlinkRequest.DUMP, family, 0)
-                        .text(1, table),
-                counter -> {
-                    if (counter.get(2).text().endsWith(suffix)) {
-                        packets[0] += new BigInteger(1, counter.get(4).get(2).bytes()).longValue();
-                    }
-                });
-        return packets[0];
+                        .text(1, table)
+                        .number(3, NFT_OBJECT_COUNTER),
+                counter ->
+                        reader.read(
+                                counter.get(2).text(),
+                                ByteBuffer.wrap(counter.get(4).get(2).bytes()).getLong(),
+                                ByteBuffer.wrap(counter.get(4).get(1).bytes()).getLong()));
     }
 
     private boolean exists(NetlinkRequest request) throws IOException {
@@ -272,26 +272,22 @@ public final class Netlink implements AutoCloseable {
     public static void enterNamespace(Path namespace) throws IOException {
         try (var arena = Arena.ofConfined()) {
             long name = arena.allocateFrom(namespace.toString()).address();
-            int file = call("open", name, O_CLOEXEC, 0, 0, 0);
-            boolean entered = file >= 0 && call("setns", file, CLONE_NEWNET, 0, 0, 0) == 0;
-            if (file >= 0) {
-                var _ = call("close", file, 0, 0, 0, 0);
-            }
+            int file = Libc.call("open", name, Libc.CLOEXEC);
+            boolean entered = file >= 0 && Libc.call("setns", file, CLONE_NEWNET) == 0;
+            Libc.close(file);
             if (!entered) {
-                throw new IOException("failed to enter the network namespace " + namespace);
+                throw new NamespaceException(namespace);
             }
         }
     }
 
     @Override
     public void close() {
-        if (socket >= 0) {
-            var _ = call("close", socket, 0, 0, 0, 0);
-        }
+        Libc.close(socket);
     }
 
     private @Nullable ByteBuffer receive(int flags) {
-        int length = call("recv", socket, memory.address(), MAX_DATAGRAM_BYTES, flags, 0);
+        int length = Libc.call("recv", socket, memory.address(), MAX_DATAGRAM_BYTES, flags);
         return length < 0 ? null : buffer.slice(0, length);
     }
 
@@ -300,18 +296,6 @@ public final class Netlink implements AutoCloseable {
      * option fails later.
      */
     private void setOption(int level, int name, int value) {
-        memory.set(JAVA_INT, 0, value);
-        var _ = call("setsockopt", socket, level, name, memory.address(), Integer.BYTES);
-    }
-
-    private static int call(String function, long a, long b, long c, long d, long e) {
-        var address = Linker.nativeLinker().defaultLookup().findOrThrow(function);
-        try {
-            return (int) (long) DOWNCALL.invokeExact(address, a, b, c, d, e);
-        } catch (RuntimeException | Error unchecked) {
-            throw unchecked;
-        } catch (Throwable never) {
-            throw new LinkageError(function, never);
-        }
+        var _ = Libc.setOption(socket, level, name, value);
     }
 }

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A netfilter netlink message, or one of its attributes. It is a view that is valid only as long as
+ * A netlink message, or one of its attributes. It is a view that is valid only as long as
  * the buffer of its datagram. Truncated parts are treated as absent.
  *
  * @param type the message or attribute type; a message type has its subsystem in the upper byte
@@ -117,6 +117,11 @@ public record NetlinkMessage(int type, ByteBuffer header, ByteBuffer body) {
             number = number << Byte.SIZE | Byte.toUnsignedInt(body.get(at));
         }
         return number;
+    }
+
+    /** Returns the payload as a 32-bit integer in the host's byte order, which rtnetlink uses. */
+    public int nativeNumber(int ifAbsent) {
+        return body.limit() < Integer.BYTES ? ifAbsent : body.getInt(0);
     }
 
     public String text() {

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 
 /**
- * A netlink client for netfilter, used for operations that are too large or too frequent to run an
+ * A netlink client and the system calls that it needs, used for operations that are too large or too frequent to run an
  * external program for.
  */
 @NullMarked

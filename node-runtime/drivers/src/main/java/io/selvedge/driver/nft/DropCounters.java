@@ -24,7 +24,12 @@ public interface DropCounters {
      */
     static @Nullable Long total() {
         try (var netlink = new Netlink(0)) {
-            return netlink.packets(/* family= */ 1, "selvedge", SUFFIX);
+            var total = new long[1];
+            netlink.counters(
+                    /* family= */ 1,
+                    "selvedge",
+                    (name, packets, _) -> total[0] += name.endsWith(SUFFIX) ? packets : 0);
+            return total[0];
         } catch (IOException unreadable) {
             return null;
         }

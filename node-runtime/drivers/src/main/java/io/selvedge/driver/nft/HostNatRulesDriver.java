@@ -5,6 +5,7 @@ package io.selvedge.driver.nft;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
+import io.selvedge.driver.KernelReadCache;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.Digests;
 import io.selvedge.plan.HostResourceDiff;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.LongSupplier;
 
 /**
  * Reconciles the nftables table of {@link NodeAddressNatRules} by replacing the whole table.
@@ -30,8 +32,20 @@ public final class HostNatRulesDriver implements Driver<NodeAddressNatRules> {
 
     private final CommandRunner commands;
     private final Path fingerprintFile;
+    private final KernelReadCache<String> digest;
 
+    /** Creates a driver that lists the table every time. */
     public HostNatRulesDriver(CommandRunner commands, Path dataDir) {
+        this(commands, dataDir, KernelReadCache.UNMONITORED);
+    }
+
+    /**
+     * Creates a driver that lists the table again only after a transaction.
+     *
+     * @param revision changes with every nftables transaction, as {@link KernelReadCache} requires
+     */
+    public HostNatRulesDriver(CommandRunner commands, Path dataDir, LongSupplier revision) {
+        this.digest = new KernelReadCache<>(revision);
         this.commands = commands;
         this.fingerprintFile = dataDir.resolve("hosts.seal");
     }
@@ -48,7 +62,7 @@ public final class HostNatRulesDriver implements Driver<NodeAddressNatRules> {
             var lines =
                     BoundedFileReader.head(fingerprintFile, MAX_FINGERPRINT_BYTES).lines().toList();
             keys.add(
-                    lines.size() == 2 && lines.getLast().equals(listingDigest())
+                    lines.size() == 2 && lines.getLast().equals(digest.get(this::listingDigest))
                             ? lines.getFirst()
                             : UNKNOWN_KEY);
         }

@@ -4,6 +4,8 @@ package io.selvedge.driver.nft;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
+import io.selvedge.driver.KernelReadCache;
+import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.HostResourceDiff;
 import java.io.IOException;
@@ -16,6 +18,7 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,11 +29,13 @@ import org.jspecify.annotations.Nullable;
  * may be read from any thread.
  */
 public final class NftDriver implements Driver<FilterResource>, DropCounters {
+    private static final int NFPROTO_INET = 1;
+
+    /** The number of attempts to read the counters while other programs change nftables. */
+    private static final int MAX_READ_ATTEMPTS = 10;
+
     private static final List<String> LIST_TABLE_COMMAND =
             List.of("nft", "-s", "-j", "list", "table", "inet", "selvedge");
-
-    private static final List<String> LIST_COUNTERS_COMMAND =
-            List.of("nft", "-j", "list", "counters", "table", "inet", "selvedge");
 
     /**
      * The placeholder resource key that {@link #observe} reports when the filter's chains differ
@@ -48,7 +53,20 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
      */
     private @Nullable NftTable observed;
 
+    private final KernelReadCache<Optional<NftTable>> listing;
+
+    /** Creates a driver that lists the table every time. */
     public NftDriver(CommandRunner commands, Path stateDir) {
+        this(commands, stateDir, KernelReadCache.UNMONITORED);
+    }
+
+    /**
+     * Creates a driver that lists the table again only after a transaction.
+     *
+     * @param revision changes with every nftables transaction, as {@link KernelReadCache} requires
+     */
+    public NftDriver(CommandRunner commands, Path stateDir, LongSupplier revision) {
+        this.listing = new KernelReadCache<>(revision);
         this.commands = commands;
         this.fingerprint = new FilterFingerprint(stateDir);
     }
@@ -127,7 +145,25 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
     }
 
     private Map<String, NftCounter> counters() throws IOException {
-        return new TreeMap<>(list(LIST_COUNTERS_COMMAND).map(NftTable::counters).orElse(Map.of()));
+        return commands.call(() -> {
+            try (var netlink = new Netlink(0)) {
+                for (int attempt = 1; true; attempt++) {
+                    var counters = new TreeMap<String, NftCounter>();
+                    try {
+                        netlink.counters(
+                                NFPROTO_INET,
+                                "selvedge",
+                                (name, packets, bytes) ->
+                                        counters.put(name, new NftCounter(packets, bytes)));
+                        return counters;
+                    } catch (IOException interrupted) {
+                        if (attempt == MAX_READ_ATTEMPTS) {
+                            throw interrupted;
+                        }
+                    }
+                }
+            }
+        });
     }
 
     @Override
@@ -159,7 +195,8 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
             return;
         }
         var counters = old.map(NftTable::counters).orElse(Map.of());
-        transact(NftScript.replaceTable(skeleton, planned, counters, deniedPairs()));
+        var denied = old.isEmpty() ? Map.<DroppedTrafficPrefixes, NftCounter>of() : deniedPairs();
+        transact(NftScript.replaceTable(skeleton, planned, counters, denied));
         var created = list();
         if (skeleton != null && created.isPresent()) {
             fingerprint.write(skeleton.key(), created.get());
@@ -178,11 +215,12 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
     }
 
     private void transact(String script) throws IOException {
+        listing.clear();
         commands.run(script, "nft", "-f", "-");
     }
 
     private Optional<NftTable> list() throws IOException {
-        return list(LIST_TABLE_COMMAND);
+        return listing.get(() -> list(LIST_TABLE_COMMAND));
     }
 
     private Optional<NftTable> list(List<String> command) throws IOException {

@@ -48,7 +48,7 @@ class NftPacketLossAlarmNetnsIT {
 
     @Test
     void firesWhenPodGetsNoResponse() {
-        try (var kernel = node.inside(() -> new KernelMonitor(node.commands(), Set.of()))) {
+        try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
             var alarm = NftPacketLossAlarm.UNANSWERED.arm(node.commands(), alarms::incrementAndGet);
             kernel.onQuotaDepleted(NftPacketLossAlarm.UNANSWERED.tableName(), alarm::fire);
             await().until(() ->
@@ -67,7 +67,7 @@ class NftPacketLossAlarmNetnsIT {
 
     @Test
     void firesWhenProbesOfCloudAgentAreDroppedButNotForOtherPings() {
-        try (var kernel = node.inside(() -> new KernelMonitor(node.commands(), Set.of()))) {
+        try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
             var alarm = NftPacketLossAlarm.UNRELAYED.arm(node.commands(), alarms::incrementAndGet);
             kernel.onQuotaDepleted(NftPacketLossAlarm.UNRELAYED.tableName(), alarm::fire);
             await().until(() ->

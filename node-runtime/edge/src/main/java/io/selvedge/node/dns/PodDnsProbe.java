@@ -76,7 +76,7 @@ record PodDnsProbe(CommandRunner host, ProbeNamespace pod) {
      */
     @Nullable Failure firstFailure(PodDnsPath path, Duration timeout) throws IOException {
         var targets = targets(path);
-        return targets.isEmpty() ? null : pod.call(() -> query(targets, timeout)).orElse(null);
+        return targets.isEmpty() ? null : pod.inside().call(() -> query(targets, timeout)).orElse(null);
     }
 
     private static List<Target> targets(PodDnsPath path) {
@@ -186,7 +186,7 @@ record PodDnsProbe(CommandRunner host, ProbeNamespace pod) {
     private void repeat(Target target) {
         try {
             for (int i = 0; i < TRACED_QUERIES; i++) {
-                var _ = pod.call(() -> query(List.of(target), TRACED_TIMEOUT));
+                var _ = pod.inside().call(() -> query(List.of(target), TRACED_TIMEOUT));
                 LockSupport.parkNanos(TRACED_TIMEOUT.toNanos());
             }
         } catch (IOException noProbePod) {

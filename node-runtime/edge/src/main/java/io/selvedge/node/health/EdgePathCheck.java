@@ -2,7 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
-import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.icmp.EchoFormat;
+import io.selvedge.driver.icmp.IcmpPinger;
 import io.selvedge.driver.nft.NftPacketLossAlarm;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -48,7 +50,7 @@ final class EdgePathCheck implements HostCheck {
     /** The number of further edges to probe if the edge that responded last does not respond. */
     private static final int BATCH_SIZE = 8;
 
-    private final CommandRunner host;
+    private final IcmpPinger pinger;
     private final StatusRegistry status;
     private final Supplier<Optional<String>> connectorFault;
     private final LongSupplier firewall;
@@ -72,11 +74,11 @@ final class EdgePathCheck implements HostCheck {
      * @param connectorFault returns a connector's current report about dropped traffic
      */
     EdgePathCheck(
-            CommandRunner host,
+            IcmpPinger pinger,
             StatusRegistry status,
             Supplier<Optional<String>> connectorFault,
             LongSupplier firewall) {
-        this.host = host;
+        this.pinger = pinger;
         this.status = status;
         this.connectorFault = connectorFault;
         this.firewall = firewall;
@@ -203,23 +205,9 @@ final class EdgePathCheck implements HostCheck {
     }
 
     /** Returns the addresses that respond to one of at most {@code attempts} pings. */
-    private List<IpAddress> ping(IpAddress from, Collection<IpAddress> to, int attempts)
+    private SortedSet<IpAddress> ping(IpAddress from, Collection<IpAddress> to, int attempts)
             throws IOException {
-        var command =
-                new ArrayList<>(
-                        List.of(
-                                "fping",
-                                "--alive",
-                                "--retry=" + (attempts - 1),
-                                "--timeout=" + (attempts == 1 ? 1_000 : 500),
-                                "--backoff=1",
-                                "--size=" + NftPacketLossAlarm.AGENT_PROBE_BYTES,
-                                "--src=" + from));
-        to.forEach(address -> command.add(address.toString()));
-        var alive =
-                to.isEmpty()
-                        ? List.<String>of()
-                        : host.attempt(Map.of(), "", command).stdout().lines().toList();
-        return to.stream().filter(address -> alive.contains(address.toString())).sorted().toList();
+        var format = EchoFormat.of(from, NftPacketLossAlarm.AGENT_PROBE_BYTES);
+        return pinger.responders(format, to, attempts, attempts == 1 ? 1_000 : 500);
     }
 }

@@ -3,6 +3,9 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.icmp.EchoFormat;
+import io.selvedge.driver.icmp.IcmpPinger;
+import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.driver.nft.NftCheckpoints;
 import io.selvedge.driver.nft.NftCheckpoints.Selector;
@@ -58,20 +61,10 @@ final class EgressCheck implements HostCheck {
                     "(docker|br-|virbr|vboxnet|vmnet|lxc|lxd|incus|podman|nerdctl|cni|flannel|veth"
                             + "|tailscale|wg|wt|zt|tun|tap|nebula|dummy|selvedge|ipsec).*");
 
-    /** Sends the given number of packets to each "protocol/address/port" or "ping/address". */
-    private static final String SEND_SCRIPT =
-            """
-            for ((round = 0; round < $0; round++)); do
-              ((round == 0)) || sleep 0.2
-              for to; do
-                case $to in
-                  ping/*) fping --quiet --count=1 --size=0 "${to#*/}" ;;
-                  *) echo >"/dev/$to" ;;
-                esac &
-              done
-            done
-            wait
-            """;
+    /** The time between two rounds of packets. */
+    private static final int ROUND_MILLIS = 250;
+
+    private static final int PING_TIMEOUT_MILLIS = 500;
 
     private final CommandRunner host;
     private final CommandRunner pod;
@@ -307,16 +300,31 @@ final class EgressCheck implements HostCheck {
     }
 
     private void send(List<Selector> selectors, int rounds) {
-        var command =
-                new ArrayList<>(List.of("timeout", "1", "bash", "-c", SEND_SCRIPT, "" + rounds));
+        var ports = new ArrayList<PortChecker.Port>();
+        var gateways = new ArrayList<IpAddress>();
         for (var each : selectors) {
-            command.add(
-                    each.discard()
-                            ? "%s/%s/%d".formatted(each.protocol(), each.to().base(), each.port())
-                            : "ping/" + each.from().base());
+            if (each.discard()) {
+                boolean tcp = each.protocol().equals("tcp");
+                ports.add(new PortChecker.Port(tcp, each.to().base(), each.port()));
+            } else {
+                gateways.add(each.from().base());
+            }
         }
         try {
-            pod.attempt(Map.of(), "", command);
+            for (int round = 0; round < rounds && !ports.isEmpty(); round++) {
+                var _ = PortChecker.unanswered(pod, ports, ROUND_MILLIS);
+            }
+            for (var gateway : gateways) {
+                var format = EchoFormat.of(null, 0);
+                new SocketPinger(pod)
+                        .send(
+                                new IcmpPinger.Series(
+                                        format,
+                                        List.of(gateway),
+                                        rounds,
+                                        ROUND_MILLIS,
+                                        PING_TIMEOUT_MILLIS));
+            }
         } catch (IOException unsent) {
             // The counters then show that no packet was sent.
         }

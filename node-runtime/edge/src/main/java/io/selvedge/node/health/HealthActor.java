@@ -16,7 +16,7 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.paths.FpingProber;
+import io.selvedge.node.paths.IcmpProber;
 import io.selvedge.node.paths.IkeProber;
 import io.selvedge.node.paths.Prober;
 import io.selvedge.node.status.MonotonicClock;
@@ -104,7 +104,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                 CommandRunner commands,
                 IpAddress source,
                 boolean inCloud,
-                FpingProber.Listener listener);
+                IcmpProber.Listener listener);
     }
 
     /**
@@ -144,7 +144,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private final Dependencies deps;
     private final TimerScheduler<Command> timers;
     private final PathDiagnoser diagnoser;
-    private final FpingProber.Listener listener;
+    private final IcmpProber.Listener listener;
     private final HealthProbeHistory history = new HealthProbeHistory();
     private final LatencyClassifier latencies = new LatencyClassifier();
     private final DiagnosisCache diagnoses = new DiagnosisCache();
@@ -196,7 +196,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         deps.onFirewallChange().accept(() -> self.tell(new FirewallChanged()));
         deps.onSynRetransmit().accept(() -> self.tell(new SynRetransmitted()));
         this.listener =
-                new FpingProber.Listener() {
+                new IcmpProber.Listener() {
                     @Override
                     public void answered(IpAddress address) {
                         answered(address, 0);

@@ -53,8 +53,8 @@ record HealthEvaluator(
     private static final Fault NO_PROBES =
             new Fault(
                     Step.NODE,
-                    "no recent probe results; check that fping(8) is installed and"
-                            + " runs on this host");
+                    "no recent probe results; check the node's log for the reason why"
+                            + " probes cannot be sent");
 
     PeerHealth of(Plan current, PeerPlan peer, @Nullable PeerPath path) {
         var all = probeTargets.of(current, peer);

@@ -4,6 +4,7 @@ package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.hostport.HostPortRestorer;
+import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.node.status.MonotonicClock;
@@ -87,7 +88,8 @@ public final class HostChecks implements AutoCloseable {
         add("cloud-cni", new CloudCniCheck(deps.host(), deps.network()));
         add(
                 OwnHealth.EDGES_FAULT,
-                new EdgePathCheck(deps.host(), status, notices::relayFault, firewall));
+                new EdgePathCheck(
+                        new SocketPinger(deps.host()), status, notices::relayFault, firewall));
         add("forwarding", new PodForwardingCheck(deps.host(), firewall, MonotonicClock::nowMillis));
     }
 

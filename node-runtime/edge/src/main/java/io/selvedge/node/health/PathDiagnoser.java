@@ -3,6 +3,9 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.icmp.EchoFormat;
+import io.selvedge.driver.icmp.IcmpPinger;
+import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.Drop;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
@@ -266,17 +269,8 @@ final class PathDiagnoser {
     }
 
     private static void ping(ProbeSource from, List<IpAddress> targets) throws IOException {
-        var command =
-                new ArrayList<>(
-                        List.of(
-                                "fping",
-                                "--quiet",
-                                "--count=4",
-                                "--period=250",
-                                "--interval=1",
-                                "--src=" + from.source()));
-        targets.forEach(target -> command.add(target.toString()));
-        from.commands().attempt(Map.of(), "", command);
+        var format = EchoFormat.of(from.source(), EchoFormat.USUAL_PAYLOAD_BYTES);
+        new SocketPinger(from.commands()).send(new IcmpPinger.Series(format, targets, 4, 250, 250));
     }
 
     private static void sendAsync(SendTask task) {

@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
+import io.selvedge.driver.icmp.EchoFormat;
+import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
 /**
  * Measures the path MTU with a binary search over ICMP echo sizes. Blocks for two seconds for each
@@ -31,7 +31,7 @@ final class PmtuSearch {
      * The timeout for an echo reply. It allows for full-size packets taking longer than small
      * packets on a slow link.
      */
-    private static final String TIMEOUT_MILLIS = "1000";
+    private static final int TIMEOUT_MILLIS = 1_000;
 
     private PmtuSearch() {}
 
@@ -58,13 +58,12 @@ final class PmtuSearch {
      *     real packet loss is detected.
      */
     static Result of(ProbeTarget nodes, List<ProbeTarget> podTargets) throws IOException {
-        var noFragment = List.of("--retry=1", "--dontfrag", "--tos=" + IpResource.PROBE_TOS);
-        int tunnel = largest(size -> passes(nodes, size, noFragment));
+        int tunnel = largest(size -> passes(nodes, size, true, 2));
         for (var probeTarget : tunnel == 0 ? podTargets : List.<ProbeTarget>of()) {
-            int pods = largest(size -> passes(probeTarget, size, List.of("--retry=1")));
+            int pods = largest(size -> passes(probeTarget, size, false, 2));
             // Try a full-size packet once more before reporting a fault, because the earlier loss
             // may have been random.
-            if (pods > 0 && !passes(probeTarget, FULL_SIZE, List.of("--retry=2"))) {
+            if (pods > 0 && !passes(probeTarget, FULL_SIZE, false, 3)) {
                 return new Result(0, pods);
             }
         }
@@ -95,23 +94,16 @@ final class PmtuSearch {
         return test.passes(FULL_SIZE) ? 0 : largest;
     }
 
-    private static boolean passes(ProbeTarget probeTarget, int size, List<String> options)
+    private static boolean passes(ProbeTarget probe, int size, boolean betweenNodes, int attempts)
             throws IOException {
-        var command =
-                new ArrayList<>(
-                        List.of(
-                                "fping",
-                                "--quiet",
-                                "--timeout=" + TIMEOUT_MILLIS,
-                                "--backoff=1",
-                                "--size="
-                                        + (size
-                                                - (probeTarget.target().isV6()
-                                                        ? HEADERS_V6
-                                                        : HEADERS)),
-                                "--src=" + probeTarget.from().source()));
-        command.addAll(options);
-        command.add(probeTarget.target().toString());
-        return probeTarget.from().commands().attempt(Map.of(), "", command).exit() == 0;
+        var format =
+                new EchoFormat(
+                        probe.from().source(),
+                        betweenNodes ? IpResource.PROBE_TOS : 0,
+                        size - (probe.target().isV6() ? HEADERS_V6 : HEADERS),
+                        betweenNodes);
+        return !new SocketPinger(probe.from().commands())
+                .responders(format, List.of(probe.target()), attempts, TIMEOUT_MILLIS)
+                .isEmpty();
     }
 }

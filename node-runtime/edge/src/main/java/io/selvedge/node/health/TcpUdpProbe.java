@@ -3,7 +3,6 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.health.UnreachablePeer.Kind;
 import java.io.IOException;
@@ -14,8 +13,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -47,25 +44,10 @@ final class TcpUdpProbe {
     private static final int FAILURE_THRESHOLD = 2;
 
     /** The timeout of a check, which allows for one SYN retransmission (RFC 6298). */
-    private static final int TIMEOUT_SECONDS = 2;
+    private static final int TIMEOUT_MILLIS = 2_000;
 
     /** The discard port (RFC 863), on which normally no service listens. */
     private static final int PORT = 9;
-
-    private static final String SCRIPT =
-            """
-            echo tried
-            for to; do
-              (: </dev/tcp/$to/%1$d && echo "/dev/tcp/$to/%1$d: answered") 2>&1 &
-              (exec 3<>/dev/udp/$to/%1$d
-               echo "/dev/udp/$to/%1$d: $(exec 2>&1; echo >&3; read -t 1 -u 3; [ $? -le 128 ] || { echo >&3 && read -t 0.9 -u 3; })") &
-            done
-            wait
-            """
-                    .formatted(PORT);
-
-    private static final Pattern ANSWERED =
-            Pattern.compile("/dev/(\\w+)/(\\S+)/\\d+: (?:answered|.*Connection refused)");
 
     private final Map<IpAddress, CheckResult> results = new HashMap<>();
     private long lastBatchAt = DiagnosisQueue.NEVER;
@@ -93,27 +75,21 @@ final class TcpUdpProbe {
 
     /**
      * Checks the addresses and returns the first protocol that got no response, for each address
-     * that failed. Blocks for up to two seconds. Returns an empty map if the host has no bash(1).
+     * that failed. Blocks for up to two seconds. Returns an empty map if the namespace cannot be used.
      */
-    static Map<IpAddress, Kind> unanswered(CommandRunner from, Collection<IpAddress> to)
-            throws IOException {
-        var timeout = Integer.toString(TIMEOUT_SECONDS);
-        var command =
-                new ArrayList<>(List.of("timeout", timeout, "bash", "-c", SCRIPT, "connections"));
-        to.forEach(address -> command.add(address.toString()));
-        var output = from.attempt(Map.of(), "", command).stdout();
-        var answered =
-                ANSWERED.matcher(output)
-                        .results()
-                        .map(answer -> answer.group(1) + " " + answer.group(2))
-                        .collect(Collectors.toSet());
+    static Map<IpAddress, Kind> unanswered(CommandRunner from, Collection<IpAddress> to) {
+        var ports = new ArrayList<PortChecker.Port>();
+        for (var address : to) {
+            ports.add(new PortChecker.Port(true, address, PORT));
+            ports.add(new PortChecker.Port(false, address, PORT));
+        }
         var unanswered = new HashMap<IpAddress, Kind>();
-        for (var address : output.startsWith("tried") ? to : List.<IpAddress>of()) {
-            for (var protocol : List.of(Kind.TCP, Kind.UDP)) {
-                if (!answered.contains(EnumNames.lower(protocol) + " " + address)) {
-                    unanswered.putIfAbsent(address, protocol);
-                }
+        try {
+            for (var port : PortChecker.unanswered(from, ports, TIMEOUT_MILLIS)) {
+                unanswered.putIfAbsent(port.address(), port.tcp() ? Kind.TCP : Kind.UDP);
             }
+        } catch (IOException unsent) {
+            // The probers report a namespace that is missing.
         }
         return unanswered;
     }

@@ -54,7 +54,7 @@ final class ClusterProbers implements AutoCloseable {
 
     private Prober open(ClusterProbe kind, IpAddress from) {
         var results =
-                new FpingProber.Listener() {
+                new IcmpProber.Listener() {
                     @Override
                     public void answered(IpAddress address) {
                         listener.probed(kind, address, true);

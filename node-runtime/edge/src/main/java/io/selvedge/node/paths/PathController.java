@@ -82,7 +82,7 @@ public final class PathController implements AutoCloseable {
     /** Creates a prober that sends from a source address with an IP TOS value. */
     @FunctionalInterface
     public interface ProberFactory {
-        Prober open(IpAddress source, int tos, FpingProber.Listener listener);
+        Prober open(IpAddress source, int tos, IcmpProber.Listener listener);
     }
 
     /** Creates an IKE prober that reports replies to the given listener. */

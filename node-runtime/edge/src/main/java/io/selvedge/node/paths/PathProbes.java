@@ -220,7 +220,7 @@ final class PathProbes implements AutoCloseable {
     }
 
     /** Receives the results of the probes that compare direct paths with the relay. */
-    private final class PathListener implements FpingProber.Listener {
+    private final class PathListener implements IcmpProber.Listener {
         @Override
         public void answered(IpAddress address) {
             mailbox.accept(() -> PathProbes.this.answered(address));
@@ -236,7 +236,7 @@ final class PathProbes implements AutoCloseable {
     }
 
     /** Receives the results of the probes that compare connectors with each other. */
-    private final class ConnectorListener implements FpingProber.Listener {
+    private final class ConnectorListener implements IcmpProber.Listener {
         @Override
         public void answered(IpAddress connector) {
             mailbox.accept(() -> logic.onConnectorReply(connector, millis.getAsLong()));

@@ -4,8 +4,8 @@ package io.selvedge.node.paths;
 
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.paths.FpingProber.Listener;
-import io.selvedge.node.paths.FpingProber.Purpose;
+import io.selvedge.node.paths.IcmpProber.Listener;
+import io.selvedge.node.paths.IcmpProber.Purpose;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;

@@ -215,7 +215,7 @@ ip address del 169.254.25.10/32 dev lo                                          
     @Test
     void acceptsAnotherServerOnlyAtAddressOfKubeDns() throws Exception {
         var cache = IpAddress.parse("10.96.0.10");
-        var host = new ProbeNamespace(node.commands(), node.name());
+        var host = node.commands();
         node.exec("ip address add 10.96.0.10/32 dev lo");
         node.exec("iptables -t raw -A PREROUTING -d 10.96.0.10 -p udp -j NOTRACK");
         try (var socket = host.call(() -> new DatagramSocket(53, cache.toInetAddress()))) {

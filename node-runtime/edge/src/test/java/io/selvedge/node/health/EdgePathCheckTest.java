@@ -4,7 +4,8 @@ package io.selvedge.node.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.memory.MemoryPinger;
+import io.selvedge.model.IpAddress;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.FlannelFabric;
@@ -13,9 +14,9 @@ import io.selvedge.plan.Plan;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -28,13 +29,16 @@ class EdgePathCheckTest {
     private final Plan routed = FlannelFabric.HOST.withEdgeRoutes(planned, Set.of());
     private final String runningEdge = Fabrics.fabricAddress(3).toString();
 
-    /** Runs the check with a fake fping, for which the given addresses respond. */
+    /** Runs the check on a network in which the given addresses respond. */
     private @Nullable String check(Plan plan, @Nullable String connectorFault, String responding)
             throws IOException {
         var status = new StatusRegistry();
         status.publish(new StatusRegistry.ViewAndPlan(view, plan));
-        var fping = new CommandRunner(List.of("sh", "-c", "printf '%s\\n' $0", responding));
-        return new EdgePathCheck(fping, status, () -> Optional.ofNullable(connectorFault), () -> 0)
+        var pinger = new MemoryPinger();
+        Stream.of(responding.split(" ", -1))
+                .filter(each -> !each.isEmpty())
+                .forEach(each -> pinger.responding().add(IpAddress.parse(each)));
+        return new EdgePathCheck(pinger, status, () -> Optional.ofNullable(connectorFault), () -> 0)
                 .run(plan);
     }
 
@@ -66,7 +70,7 @@ class EdgePathCheckTest {
         status.publish(new StatusRegistry.ViewAndPlan(view, routed));
         var check =
                 new EdgePathCheck(
-                        new CommandRunner(List.of("true")), status, Optional::empty, () -> 0);
+                        new MemoryPinger(), status, Optional::empty, () -> 0);
         var intervals = new ArrayList<Long>();
         for (int i = 0; i < 4; i++) {
             assertThat(check.run(routed)).isNull();

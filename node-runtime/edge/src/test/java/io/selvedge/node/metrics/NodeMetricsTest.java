@@ -17,7 +17,7 @@ import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.paths.FpingProber.Purpose;
+import io.selvedge.node.paths.IcmpProber.Purpose;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.DriverOperationCounter;

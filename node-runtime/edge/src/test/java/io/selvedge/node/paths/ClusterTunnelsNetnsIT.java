@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
+import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.driver.ip.PathRouteDriver;
 import io.selvedge.driver.ip.ProbeNamespace;
@@ -23,7 +24,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.ClusterRoutes.State;
 import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.paths.FpingProber.Purpose;
+import io.selvedge.node.paths.IcmpProber.Purpose;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.FlightRecorder;
 import io.selvedge.node.status.MonotonicClock;
@@ -134,8 +135,8 @@ class ClusterTunnelsNetnsIT {
 
         PathController.ProberFactory probers(Purpose purpose) {
             return (source, tos, listener) ->
-                    new FpingProber(
-                            commands,
+                    new IcmpProber(
+                            new SocketPinger(commands),
                             source,
                             tos,
                             purpose,

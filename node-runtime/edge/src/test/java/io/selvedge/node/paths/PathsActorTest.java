@@ -62,7 +62,7 @@ class PathsActorTest {
     private final List<IpAddress> recheckedAddresses = new CopyOnWriteArrayList<>();
 
     /** The listeners for probe results, keyed by the TOS value of the probes. */
-    private final Map<Integer, FpingProber.Listener> probeListeners = new ConcurrentHashMap<>();
+    private final Map<Integer, IcmpProber.Listener> probeListeners = new ConcurrentHashMap<>();
 
     private ActorRef<PathsActor.Command> actor = kit.system().deadLetters().unsafeUpcast();
 

@@ -475,7 +475,7 @@ class PolicyTableNetnsIT {
     @Test
     void changesToOtherTablesRequireNoSync() throws Exception {
         var touched = new Semaphore(0);
-        try (var monitor = node.inside(() -> new KernelMonitor(node.commands(), Set.of()))) {
+        try (var monitor = node.inside(() -> new KernelMonitor(Set.of()))) {
             var otherTable = new Semaphore(0);
             monitor.onTableChange("other", sender -> otherTable.release(sender == 0 ? 0 : 1));
             monitor.onTableChange(NftPolicyTable.NAME, table.monitor(touched::release));

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.icmp;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.icmp.IcmpPinger.Echo;
+import io.selvedge.driver.icmp.IcmpPinger.EchoListener;
+import io.selvedge.driver.icmp.IcmpPinger.Series;
+import io.selvedge.model.IpAddress;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.Objects;
+import java.util.SequencedMap;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends one series of echo requests and matches the replies. Except for {@link #stop}, it is used
+ * only by the thread of the {@link EchoLoop}. Times are values of {@link System#nanoTime}.
+ */
+final class EchoSession {
+    /** The number of requests that are sent at once. Each delays the next group by 1 ms. */
+    private static final int GROUP_SIZE = 4;
+
+    /** The number of unexpected packets after which other sessions get their turn. */
+    private static final int MAX_UNEXPECTED = 16;
+
+    private final CommandRunner namespace;
+    private final Series series;
+    private final EchoListener listener;
+
+    /** The unanswered requests by sequence number, oldest first. */
+    private final SequencedMap<Integer, PendingEcho> pending = new LinkedHashMap<>();
+
+    private @Nullable EchoSocket socket;
+    private volatile boolean stopped;
+    private int sequence = ThreadLocalRandom.current().nextInt(1 << 16);
+    private long round;
+    private int nextTarget;
+    private long roundAt;
+    private long sendAt;
+
+    private record PendingEcho(IpAddress target, long round, long sentAt, long deadline) {}
+
+    EchoSession(CommandRunner namespace, Series series, int delayMillis, EchoListener listener) {
+        this.namespace = namespace;
+        this.series = series;
+        this.listener = listener;
+        roundAt = System.nanoTime() + MILLISECONDS.toNanos(delayMillis);
+        sendAt = roundAt;
+    }
+
+    /** Returns the socket's descriptor, or -1 before the first round. */
+    int descriptor() {
+        return socket == null ? -1 : socket.descriptor();
+    }
+
+    /** Returns the time until the next request or timeout. */
+    long nanosUntilDue(long now) {
+        long send = round < series.rounds() ? sendAt - now : Long.MAX_VALUE;
+        return Math.min(send, nanosUntilTimeout(now));
+    }
+
+    private long nanosUntilTimeout(long now) {
+        return pending.isEmpty()
+                ? Long.MAX_VALUE
+                : pending.firstEntry().getValue().deadline() - now;
+    }
+
+    /** Reads replies, reports timeouts and sends the requests that are due. */
+    void advance(boolean readable) throws IOException {
+        long now = System.nanoTime();
+        // Reading before a timeout ensures that a pause of this process loses no request.
+        if (socket != null && (readable || nanosUntilTimeout(now) <= 0)) {
+            receive(socket);
+        }
+        while (!stopped && nanosUntilTimeout(now) <= 0) {
+            var lost = pending.pollFirstEntry().getValue();
+            listener.onEcho(new Echo(lost.target(), lost.round(), Echo.LOST));
+        }
+        if (!stopped && round < series.rounds() && now - sendAt >= 0) {
+            send(socket == null ? open() : socket, now);
+        }
+        if (round == series.rounds() && pending.isEmpty()) {
+            end(null);
+        }
+    }
+
+    private EchoSocket open() throws IOException {
+        var format = series.format();
+        boolean v6 = Objects.requireNonNullElse(format.source(), series.targets().getFirst()).isV6();
+        var opened = namespace.call(() -> new EchoSocket(format, v6));
+        socket = opened;
+        return opened;
+    }
+
+    private void receive(EchoSocket from) {
+        for (int left = pending.size() + MAX_UNEXPECTED; left > 0 && !stopped; left--) {
+            var reply = from.receive(MAX_UNEXPECTED);
+            if (reply == null) {
+                return;
+            }
+            var request = pending.get(reply.sequence());
+            if (request != null && request.target().equals(reply.from())) {
+                pending.remove(reply.sequence());
+                long elapsed = System.nanoTime() - request.sentAt();
+                // The queueing time is out of range if the system clock was set meanwhile.
+                long queued = reply.queuedNanos();
+                long nanos = queued > 0 && queued < elapsed ? elapsed - queued : elapsed;
+                listener.onEcho(new Echo(request.target(), request.round(), nanos / 1e6));
+            }
+        }
+    }
+
+    private void send(EchoSocket through, long now) {
+        var targets = series.targets();
+        if (nextTarget == 0) {
+            // The rounds that were missed during a pause are skipped.
+            long period = MILLISECONDS.toNanos(series.periodMillis());
+            roundAt = (now - roundAt < period / 2 ? roundAt : now) + period;
+        }
+        int count = Math.min(GROUP_SIZE, targets.size() - nextTarget);
+        for (int i = 0; i < count; i++) {
+            var target = targets.get(nextTarget++);
+            sequence = (sequence + 1) & 0xffff;
+            long sentAt = System.nanoTime();
+            through.send(target, sequence);
+            long deadline = System.nanoTime() + MILLISECONDS.toNanos(series.timeoutMillis());
+            pending.put(sequence, new PendingEcho(target, round, sentAt, deadline));
+        }
+        sendAt = now + MILLISECONDS.toNanos(count);
+        if (nextTarget == targets.size()) {
+            nextTarget = 0;
+            round++;
+            sendAt = roundAt - sendAt > 0 ? roundAt : sendAt;
+        }
+    }
+
+    /** Stops the session and notifies the listener, unless the session has already stopped. */
+    void end(@Nullable IOException failure) {
+        if (!stopped) {
+            stopped = true;
+            listener.onEnd(failure);
+        }
+    }
+
+    void stop() {
+        stopped = true;
+    }
+
+    /** Closes the socket if the session has stopped, and returns whether it has. */
+    boolean releaseIfStopped() {
+        boolean release = stopped;
+        if (release && socket != null) {
+            socket.close();
+        }
+        return release;
+    }
+}

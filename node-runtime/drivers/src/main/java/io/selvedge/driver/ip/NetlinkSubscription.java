@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.ip;
+
+import io.selvedge.driver.netlink.Netlink;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** One netlink socket that receives events, and a count of its datagrams. Thread-safe. */
+final class NetlinkSubscription {
+    private @Nullable Netlink socket;
+    private long revision;
+
+    /** Whether events were lost since the socket was last empty. */
+    private boolean overflowed;
+
+    synchronized void attach(@Nullable Netlink opened) {
+        socket = opened;
+        revision++;
+    }
+
+    /** Returns a number that differs from all earlier results if an event has been sent since. */
+    synchronized long revision() {
+        return socket == null || overflowed || socket.hasNext() ? ++revision : revision;
+    }
+
+    /** Reads a datagram from a readable socket. Returns null if events were lost. */
+    synchronized @Nullable ByteBuffer next() {
+        revision++;
+        var datagram = Objects.requireNonNull(socket).next();
+        overflowed |= datagram == null;
+        return datagram;
+    }
+
+    synchronized boolean hasOverflowed() {
+        return overflowed;
+    }
+
+    /**
+     * Ends an overflow, and returns whether there was one. Call this when the socket is empty,
+     * because the kernel drops events without a further error until then.
+     */
+    synchronized boolean endOverflow() {
+        boolean ended = overflowed;
+        revision += ended ? 1 : 0;
+        overflowed = false;
+        return ended;
+    }
+}

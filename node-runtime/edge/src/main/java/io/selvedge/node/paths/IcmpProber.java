@@ -1,0 +1,345 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.paths;
+
+import io.selvedge.driver.icmp.EchoFormat;
+import io.selvedge.driver.icmp.IcmpPinger;
+import io.selvedge.driver.icmp.IcmpPinger.Series;
+import io.selvedge.model.IpAddress;
+import io.selvedge.paths.ClusterProbe;
+import io.selvedge.paths.HealthProbeHistory;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Probes a set of addresses from one local address. Its state is used only by the thread of the
+ * {@link IcmpPinger}.
+ *
+ * <p>Each probe sends two packets through the IKE daemons at both ends, which is most of the load
+ * on an idle node. Probes are therefore infrequent, and the rate increases after the first lost
+ * probe.
+ */
+public final class IcmpProber implements Prober {
+    private static final Logger LOG = LoggerFactory.getLogger(IcmpProber.class);
+
+    /**
+     * The maximum number of probed addresses for which fast mode probes all addresses. With more
+     * addresses, fast mode probes only those that are new or recently lost a probe.
+     */
+    private static final int FAST_ALL_MAX_ADDRESSES = 8;
+
+    /**
+     * The address count above which fast health probing is disabled. Otherwise a connector would be
+     * constantly busy probing some edge that has lost a packet.
+     */
+    private static final int FAST_MAX_ADDRESSES = 64;
+
+    /** The delay before the next attempt if probes cannot be sent. */
+    private static final int RETRY_MILLIS = 1_000;
+
+    /** The factor by which an overloaded host slows down fast health probes to many addresses. */
+    private static final int BUSY_SLOWDOWN = 4;
+
+    /**
+     * The number of replies after which an address that had lost probes is considered stable again.
+     */
+    private static final int RECOVERY_REPLIES = 10;
+
+    private final IcmpPinger pinger;
+    private final EchoFormat format;
+    private final Purpose purpose;
+    private final Listener listener;
+    private final ProbeRate probeRate;
+    private final Runnable onFastMode = this::wake;
+
+    /** The arguments of the last call of {@link #watch}. */
+    private List<SortedSet<IpAddress>> requested = List.of(new TreeSet<>(), new TreeSet<>());
+
+    private SortedSet<IpAddress> watched = new TreeSet<>();
+    private SortedSet<IpAddress> alwaysProbed = new TreeSet<>();
+    private final Set<IpAddress> answering = new HashSet<>();
+
+    /** The number of lost probes for each address since its last reply. */
+    private final Map<IpAddress, Integer> lost = new HashMap<>();
+
+    private final SortedSet<IpAddress> suspects = new TreeSet<>();
+    private final Map<IpAddress, Integer> answers = new HashMap<>();
+    private final Set<IpAddress> extended = new HashSet<>();
+    private Runnable stopSeries = () -> {};
+    private boolean failing;
+
+    /** Whether fast mode has started since the current series was chosen. */
+    private volatile boolean woken;
+
+    /** The purpose of a prober, which determines its normal probe interval and timeout. */
+    public enum Purpose {
+        /** Checks that a tunnel is still healthy. Traffic is lost until a failure is detected. */
+        PATH(2_000, 250),
+
+        /**
+         * Checks each of several connectors frequently, because another connector could take over
+         * immediately.
+         */
+        CONNECTOR(400, 250),
+
+        /** Checks that pod traffic passes, which the probes of the tunnel itself do not show. */
+        HEALTH(15_000, 500),
+        /** Checks pod traffic within the cloud, where probes use no tunnel and are cheap. */
+        IN_CLOUD(500, 400),
+        /** Checks a path to a remote cluster on which pod traffic depends, at a constant rate. */
+        CLUSTER(ClusterProbe.FAST.periodMillis(), ClusterProbe.TIMEOUT_MILLIS),
+        /** Checks any other tunnel to a remote cluster, at a constant rate. */
+        IDLE_CLUSTER(ClusterProbe.SLOW.periodMillis(), ClusterProbe.TIMEOUT_MILLIS);
+
+        private final int periodMillis;
+        private final int timeoutMillis;
+
+        Purpose(int periodMillis, int timeoutMillis) {
+            this.periodMillis = periodMillis;
+            this.timeoutMillis = timeoutMillis;
+        }
+
+        /**
+         * Returns whether each round of probes is a new series, so that firewalls see a new flow.
+         * This detects a stateful firewall that passes only established flows and would block a
+         * pod's new connections.
+         */
+        private boolean usesNewFlow() {
+            return this == HEALTH;
+        }
+
+        /**
+         * Returns the timeout of fast probes, which is four probe intervals for path probes and
+         * five otherwise. A failed direct path thus has two timeouts by the time the relay has
+         * replied five times.
+         */
+        private int fastTimeoutMillis(int periodMillis) {
+            return Math.clamp((this == PATH ? 4L : 5L) * periodMillis, 500, 7_500);
+        }
+    }
+
+    /** Receives the result of each probe. May be called from any thread, and must not block. */
+    public interface Listener {
+        void answered(IpAddress address);
+
+        /** Reports a reply with its round-trip time in milliseconds. */
+        default void answered(IpAddress address, double millis) {
+            answered(address);
+        }
+
+        /** Reports that a probe to the address timed out. */
+        default void missed(IpAddress address) {}
+    }
+
+    /**
+     * Creates a prober that sends from {@code source} with the given IP TOS value.
+     *
+     * @param pinger sends from the network namespace that has the source address
+     * @param probeRate the probe rate shared by the node's probers
+     */
+    public IcmpProber(
+            IcmpPinger pinger,
+            IpAddress source,
+            int tos,
+            Purpose purpose,
+            Listener listener,
+            ProbeRate probeRate) {
+        this.pinger = pinger;
+        this.format = new EchoFormat(source, tos, 0, false);
+        this.purpose = purpose;
+        this.listener = listener;
+        this.probeRate = probeRate;
+        probeRate.addListener(onFastMode);
+    }
+
+    @Override
+    public synchronized void watch(
+            SortedSet<IpAddress> addresses, SortedSet<IpAddress> continuous) {
+        if (!requested.equals(List.of(addresses, continuous))) {
+            var copy = List.<SortedSet<IpAddress>>of(new TreeSet<>(addresses), new TreeSet<>(continuous));
+            requested = copy;
+            pinger.execute(() -> setTargets(copy.getFirst(), copy.getLast()));
+        }
+    }
+
+    @Override
+    public void probeFast(SortedSet<IpAddress> addresses) {
+        var copy = List.copyOf(addresses);
+        pinger.execute(() -> {
+            suspects.addAll(copy);
+            suspects.retainAll(watched);
+            probeRate.startFastMode();
+        });
+    }
+
+    @Override
+    public void close() {
+        probeRate.removeListener(onFastMode);
+        watch(new TreeSet<>(), new TreeSet<>());
+    }
+
+    private void wake() {
+        woken = true;
+        pinger.execute(() -> {
+            if (woken && !fastTargets().isEmpty()) {
+                restart(0);
+            }
+        });
+    }
+
+    private void setTargets(SortedSet<IpAddress> addresses, SortedSet<IpAddress> continuous) {
+        var added = new TreeSet<>(addresses);
+        added.removeAll(watched);
+        continuous.stream().filter(address -> !alwaysProbed.contains(address)).forEach(added::add);
+        probeRate.addAddresses(addresses.size() - watched.size());
+        watched = addresses;
+        alwaysProbed = continuous;
+        suspects.addAll(added);
+        suspects.retainAll(watched);
+        answering.retainAll(watched);
+        lost.clear();
+        answers.clear();
+        extended.clear();
+        if (!added.isEmpty()) {
+            probeRate.startFastMode();
+        }
+        restart(0);
+    }
+
+    /** Replaces the current series by the one that the targets and the probe rate require. */
+    private void restart(int delayMillis) {
+        stopSeries.run();
+        if (!probeRate.isFast() && suspects.stream().anyMatch(this::isUndecided)) {
+            probeRate.startFastMode();
+        }
+        woken = false;
+        var fast = probeRate.isFast() ? List.copyOf(fastTargets()) : List.<IpAddress>of();
+        if (!fast.isEmpty()) {
+            int period = fastMillis();
+            int timeout = purpose.fastTimeoutMillis(period);
+            var burst = new Series(format, fast, ProbeRate.BURST_PROBES, period, timeout);
+            stopSeries = pinger.start(burst, failing ? delayMillis : 0, new SeriesListener(true));
+            return;
+        }
+        suspects.clear();
+        answers.clear();
+        extended.clear();
+        if (!alwaysProbed.isEmpty()) {
+            var series =
+                    new Series(
+                            format,
+                            List.copyOf(alwaysProbed),
+                            purpose.usesNewFlow() ? 1 : Series.ENDLESS,
+                            purpose.periodMillis,
+                            purpose.timeoutMillis);
+            stopSeries = pinger.start(series, delayMillis, new SeriesListener(false));
+        }
+    }
+
+    /**
+     * Returns whether an address that lost probes needs more fast probes to determine its health.
+     * This is the case if it has started to reply again, or if it has lost too few probes to be
+     * considered down. Returns true at most once per incident.
+     */
+    private boolean isUndecided(IpAddress address) {
+        boolean undecided =
+                answers.containsKey(address)
+                        || lost.getOrDefault(address, 0) < HealthProbeHistory.DOWN_THRESHOLD;
+        return undecided && extended.add(address);
+    }
+
+    /**
+     * Returns the fast probe interval. An overloaded host slows down health probes, because path
+     * selection does not depend on them and relayed probes also load a connector.
+     */
+    private int fastMillis() {
+        boolean slowDown =
+                purpose == Purpose.HEALTH
+                        && watched.size() > FAST_ALL_MAX_ADDRESSES
+                        && probeRate.isSlowed();
+        return (slowDown ? BUSY_SLOWDOWN : 1) * probeRate.periodMillis();
+    }
+
+    /**
+     * Returns the addresses to probe at the fast rate. Paths are compared with each other, so path
+     * probes always use the same rate for all addresses.
+     */
+    private Set<IpAddress> fastTargets() {
+        if (purpose == Purpose.CLUSTER || purpose == Purpose.IDLE_CLUSTER) {
+            return Set.of();
+        }
+        return purpose == Purpose.PATH || watched.size() <= FAST_ALL_MAX_ADDRESSES
+                ? watched
+                : watched.size() <= FAST_MAX_ADDRESSES ? suspects : Set.of();
+    }
+
+    private void answered(IpAddress address, double millis) {
+        answering.add(address);
+        listener.answered(address, millis);
+        if (lost.remove(address) != null) {
+            suspects.add(address); // Confirm the recovery with more than one reply.
+            probeRate.startFastMode();
+        }
+        if (suspects.contains(address)
+                && answers.merge(address, 1, Integer::sum) >= RECOVERY_REPLIES) {
+            suspects.remove(address);
+            answers.remove(address);
+            extended.remove(address);
+        }
+    }
+
+    private void missed(IpAddress address) {
+        listener.missed(address);
+        lost.merge(address, 1, Integer::sum);
+        if (answering.remove(address)) {
+            suspects.add(address);
+            probeRate.startFastMode();
+        }
+    }
+
+    /** Receives the results of the current series. */
+    private final class SeriesListener implements IcmpPinger.EchoListener {
+        private final boolean fast;
+
+        SeriesListener(boolean fast) {
+            this.fast = fast;
+        }
+
+        /**
+         * Replaces a fast series as soon as the node's shared fast mode ends. Reply counts are
+         * compared across probers, so one prober that stayed fast would make the others' addresses
+         * appear unresponsive. The rate is also checked for a slow series, because the prober gets
+         * no callback for a loss that occurs while fast mode is already active.
+         */
+        @Override
+        public void onEcho(IcmpPinger.Echo echo) {
+            failing = false;
+            if (echo.isAnswered()) {
+                answered(echo.target(), echo.millis());
+            } else {
+                missed(echo.target());
+            }
+            if (fast != (probeRate.isFast() && (fast || !fastTargets().isEmpty()))) {
+                restart(0);
+            }
+        }
+
+        @Override
+        public void onEnd(@Nullable IOException failure) {
+            if (failure != null && !failing) {
+                LOG.warn("cannot send probes, retrying every second: {}", failure.getMessage());
+            }
+            failing = failure != null;
+            restart(failing ? RETRY_MILLIS : fast ? 0 : purpose.periodMillis);
+        }
+    }
+}

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.paths;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.driver.memory.MemoryPinger;
+import io.selvedge.model.IpAddress;
+import io.selvedge.node.paths.IcmpProber.Purpose;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+/** Tests the probe rates of {@link IcmpProber} with a virtual clock. */
+class IcmpProberTest {
+    private static final IpAddress OWN = IpAddress.parse("100.71.0.10");
+    private static final IpAddress PEER = IpAddress.parse("100.71.0.11");
+    private static final SortedSet<IpAddress> PEERS = new TreeSet<>(List.of(PEER));
+
+    private final MemoryPinger pinger = new MemoryPinger();
+    private final ProbeRate rate = new ProbeRate(pinger::nowMillis, () -> false);
+    private final List<Long> replies = new ArrayList<>();
+    private final List<Long> losses = new ArrayList<>();
+
+    private IcmpProber open(Purpose purpose) {
+        pinger.responding().add(PEER);
+        var listener =
+                new IcmpProber.Listener() {
+                    @Override
+                    public void answered(IpAddress address) {
+                        replies.add(pinger.nowMillis());
+                    }
+
+                    @Override
+                    public void missed(IpAddress address) {
+                        losses.add(pinger.nowMillis());
+                    }
+                };
+        return new IcmpProber(pinger, OWN, 0, purpose, listener, rate);
+    }
+
+    /** Opens a prober and lets its initial fast mode end. */
+    private IcmpProber idle(Purpose purpose, SortedSet<IpAddress> continuous) {
+        var prober = open(purpose);
+        prober.watch(PEERS, continuous);
+        pinger.advance(10_000);
+        replies.clear();
+        pinger.opened().clear();
+        return prober;
+    }
+
+    @Test
+    void probesNewAddressFastAndThenEveryTwoSeconds() {
+        open(Purpose.PATH).watch(PEERS, PEERS);
+        pinger.advance(1_900);
+        assertThat(replies).hasSize(24).startsWith(1L, 81L);
+
+        pinger.advance(1_000);
+        replies.clear();
+        pinger.opened().clear();
+        pinger.advance(60_000);
+        assertThat(replies).hasSize(30);
+        assertThat(pinger.opened()).as("new sockets").isEmpty();
+    }
+
+    @Test
+    void usesNewFlowForEachHealthProbe() {
+        idle(Purpose.HEALTH, PEERS);
+        pinger.advance(60_000);
+        assertThat(replies).hasSize(4);
+        assertThat(pinger.opened()).hasSize(4);
+    }
+
+    @Test
+    void probesFastImmediatelyAfterLoss() {
+        idle(Purpose.PATH, PEERS);
+        pinger.responding().clear();
+        pinger.advance(3_000);
+        long first = losses.getFirst();
+        assertThat(losses).startsWith(first, first + 500, first + 580, first + 660);
+
+        pinger.advance(10_000);
+        assertThat(rate.isFast()).as("a dead address does not keep the rate high").isFalse();
+    }
+
+    @Test
+    void probesOtherAddressesOnlyInFastModeOfAnyProber() {
+        idle(Purpose.PATH, new TreeSet<>());
+        pinger.advance(10_000);
+        assertThat(replies).isEmpty();
+
+        rate.startFastMode();
+        pinger.advance(10_000);
+        assertThat(replies).hasSizeBetween(25, 27);
+    }
+
+    /**
+     * Without this, a failure that starts just as the fast probing period ends would be detected
+     * seconds late, because idle probes are infrequent.
+     */
+    @Test
+    void resumesFastProbingWhenLastFastProbesAreLost() {
+        open(Purpose.HEALTH).watch(PEERS, PEERS);
+        pinger.advance(1_470);
+        pinger.responding().clear();
+
+        pinger.advance(ProbeRate.FAST_MODE_MILLIS - 1_470 + 100);
+
+        assertThat(losses).hasSize(1);
+        assertThat(rate.isFast()).isTrue();
+    }
+
+    @Test
+    void keepsConstantRateForRemoteClusters() {
+        idle(Purpose.IDLE_CLUSTER, PEERS);
+        pinger.responding().clear();
+        pinger.advance(60_000);
+        assertThat(losses).isNotEmpty();
+        assertThat(pinger.opened()).isEmpty();
+    }
+
+    @Test
+    void retriesEverySecondUntilSourceAddressExists() {
+        pinger.missingSources().add(OWN);
+        open(Purpose.HEALTH).watch(PEERS, PEERS);
+        pinger.advance(9_500);
+        assertThat(pinger.opened()).hasSize(10);
+
+        pinger.missingSources().clear();
+        pinger.advance(1_000);
+        assertThat(replies).isNotEmpty();
+        assertThat(losses).isEmpty();
+    }
+
+    @Test
+    void stopsWhenClosed() {
+        idle(Purpose.PATH, PEERS).close();
+        rate.startFastMode();
+        pinger.advance(60_000);
+        assertThat(replies).isEmpty();
+    }
+}
