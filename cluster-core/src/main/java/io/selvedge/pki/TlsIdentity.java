@@ -11,15 +11,25 @@ import java.security.SecureRandom;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.util.HexFormat;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A node's TLS private key and certificate, and the CA certificate that it trusts. Exports them as
- * PKCS#12 stores (RFC 7292).
+ * PKCS#12 stores (RFC 7292), whose password must come from {@link #password}.
  */
 public record TlsIdentity(
         PrivateKey privateKey, X509Certificate certificate, X509Certificate authority) {
     private static final int PASSWORD_BYTES = 16;
+
+    static {
+        // Key derivation is slow in order to protect guessable passwords. The passwords of these
+        // stores have 128 random bits, so the JDK's 10,000 iterations would only delay each start.
+        // The JDK offers these settings only as properties, and reads them when it writes a store.
+        for (var use : List.of("keyPbe", "certPbe", "mac")) {
+            System.setProperty("keystore.pkcs12." + use + "IterationCount", "1");
+        }
+    }
 
     /**
      * Returns a PKCS#12 key store with the private key and certificate chain under the alias {@code

@@ -5,6 +5,7 @@ package io.selvedge.pki;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordPublicKey;
 import java.io.ByteArrayInputStream;
@@ -27,6 +28,7 @@ import java.util.Date;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import org.bouncycastle.asn1.pkcs.Pfx;
 import org.junit.jupiter.api.Test;
 
 class PkiTest {
@@ -122,6 +124,22 @@ class PkiTest {
         assertThat(trustStore.getCertificate("ca")).isEqualTo(authority.certificate());
         assertThat(trustStore.size()).isEqualTo(1);
         assertThat(TlsIdentity.password(random)).hasSize(32).isNotEqualTo(password);
+    }
+
+    @Test
+    void storesDoNotStretchTheirRandomPassword() {
+        var keys = IkeKeys.generate(random);
+        var certificate = authority.issue(EDGE1, keys.ikeKey(), NOW, random);
+        var identity = new TlsIdentity(keys.privateKey(), certificate, authority.certificate());
+        var password = TlsIdentity.password(random);
+        // The DER encodings of the iteration count, followed by the key length in PBKDF2-params.
+        var oneIteration = "020101" + "020120";
+
+        assertThat(Bytes.of(identity.keyStore(password)).hex().split(oneIteration, -1)).hasSize(3);
+        for (var store : List.of(identity.keyStore(password), identity.trustStore(password))) {
+            assertThat(Bytes.of(store).hex()).contains(oneIteration);
+            assertThat(Pfx.getInstance(store).getMacData().getIterationCount()).isOne();
+        }
     }
 
     private static KeyStore load(byte[] bytes, String password) throws Exception {
