@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.StringJoiner;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -52,7 +53,7 @@ record PolicyFixedRules(
     static final List<String> SENDER_SETS = List.of("sender_macs", "sender_ports", SENDERS);
 
     private static final Pattern DEVICE_NAME = Pattern.compile("[A-Za-z0-9_.-]{1,15}");
-    private static final Pattern PER_FAMILY = Pattern.compile("\\bIP\\b|[a-z]N\\b");
+    private static final String EMPTY_LIST = "{  }";
     private static final String PROBE = '"' + ProbeNamespace.VETH_NAME + '"';
     private static final String DISCOVERY =
             "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } ip6 hoplimit 255";
@@ -163,10 +164,10 @@ record PolicyFixedRules(
         text.append("}\n");
         chains.forEach((name, rules) -> {
             text.append("flush chain %s %s\n".formatted(family.table, name));
+            var start = "add rule " + family.table + " " + name + " ";
+            var end = " comment \"" + comment(rules) + "\"\n";
             for (var rule : rules) {
-                text.append(
-                        "add rule %s %s %s comment \"%s\"\n"
-                                .formatted(family.table, name, rule, comment(rules)));
+                text.append(start).append(rule).append(end);
             }
         });
         return text.toString();
@@ -196,6 +197,9 @@ record PolicyFixedRules(
             addSenderChains(chains);
             addReceiverChains(chains);
         }
+        var v4 = placeholders(false);
+        var v6 = placeholders(true);
+        chains.replaceAll((_, templates) -> expand(templates, v4, v6));
         return chains;
     }
 
@@ -209,7 +213,7 @@ record PolicyFixedRules(
                                 .formatted(bridge);
         chains.put(
                 "check_source",
-                expand(
+                List.of(
                         "IP saddr @usedN return",
                         "IP saddr PROBES return",
                         DISCOVERY + " accept",
@@ -218,7 +222,7 @@ record PolicyFixedRules(
                         "goto drop_closed"));
         chains.put(
                 "egress_rules",
-                expand(
+                List.of(
                         fromPods,
                         toPods,
                         STATELESS + " goto egress_stateless",
@@ -226,12 +230,12 @@ record PolicyFixedRules(
                         "ct original IP saddr vmap @egressN"));
         chains.put(
                 "egress_stateless",
-                expand(
+                List.of(
                         DISCOVERY + " accept",
                         "IP saddr . IP saddr @egress_podsN goto drop_egress"));
         chains.put(
                 "egress_related",
-                expand(
+                List.of(
                         // An isolated pod may report errors only about its own connections.
                         "IP saddr . IP saddr @egress_podsN"
                                 + " IP saddr . ct original IP saddr != @egress_podsN"
@@ -239,19 +243,19 @@ record PolicyFixedRules(
                         ERROR + " accept"));
         chains.put(
                 "ingress_rules",
-                expand(
+                List.of(
                         STATELESS + " goto ingress_stateless",
                         ERROR + " accept",
                         "ct reply IP saddr vmap @ingressN"));
         chains.put(
                 "ingress_stateless",
-                expand(
+                List.of(
                         DISCOVERY + " accept",
                         "IP daddr . IP daddr @ingress_podsN goto drop_ingress"));
         // A pod's chain jumps here first. Pods without a chain do not pay for these rules.
         chains.put(
                 "egress_exempt",
-                expand(
+                List.of(
                         "ct original IP saddr . ct reply IP saddr @egress_podsN accept",
                         "ct mark & %d != 0 ct status dnat jump dns_fallback"
                                 .formatted(DnsFallbackPlan.CONNECTION_MARK)));
@@ -259,18 +263,18 @@ record PolicyFixedRules(
         // unless a policy may restrict the pod's connections to its own node.
         chains.put(
                 "dns_fallback",
-                expand(
+                List.of(
                         "ct original IP saddr . ct original IP saddr @egress_to_node_podsN return",
                         "meta l4proto udp ct reply proto-src " + DnsFallbackPlan.PORT + " accept",
                         "meta l4proto tcp ct reply proto-src " + DnsFallbackPlan.PORT + " accept"));
         chains.put(
                 "ingress_exempt",
-                expand(
+                List.of(
                         "ct original IP saddr . ct reply IP saddr @ingress_podsN accept",
                         "ct original IP saddr PROBES accept"));
         chains.put(
                 "input_rules",
-                expand(
+                List.of(
                         // Frames to 01:80:c2:00:00:0x reach the host without passing the bridge.
                         "meta pkttype multicast iifname @open_ports goto drop_closed",
                         "meta pkttype multicast iifname \"veth*\" "
@@ -283,12 +287,12 @@ record PolicyFixedRules(
                         "ct original IP saddr vmap @egress_to_nodeN"));
         chains.put(
                 "input_stateless",
-                expand(
+                List.of(
                         DISCOVERY + " accept",
                         "IP saddr . IP saddr @egress_to_node_podsN goto drop_egress"));
         chains.put(
                 "output_rules",
-                expand(
+                List.of(
                         "oifname != \"%s\" accept".formatted(bridge),
                         DISCOVERY + " accept",
                         toPods,
@@ -300,13 +304,13 @@ record PolicyFixedRules(
     private void addSenderChains(Map<String, List<String>> chains) {
         chains.put(
                 "prerouting_rules",
-                expand(
+                List.of(
                         "iifname @open_ports goto from_open",
                         "iifname " + PROBE + " accept",
                         "goto from_other"));
         chains.put(
                 "from_open",
-                expand(
+                List.of(
                         "iifname . ether saddr != @open_macs jump other_mac",
                         "ether type != { ip, ip6, arp } goto drop_closed",
                         "iifname . ip saddr @open4 accept",
@@ -325,20 +329,20 @@ record PolicyFixedRules(
         // form that it cannot load.
         chains.put(
                 "check_target",
-                expand(
+                List.of(
                         "iifname . " + TARGET + " @open_targets return",
                         "@th,64,16 0xfe80 drop",
                         "goto drop_spoofed"));
         chains.put(
                 "other_advert",
-                expand(
+                List.of(
                         TARGET + " @used_targets goto drop_closed",
                         TARGET + " TARGETS goto drop_closed",
                         "accept"));
         // Only a port whose MAC address is unknown may choose one, and only an unused one.
         chains.put(
                 "other_mac",
-                expand(
+                List.of(
                         "iifname @mac_ports goto drop_spoofed",
                         "ether saddr @used_macs goto drop_spoofed",
                         "ether saddr @node_macs goto drop_spoofed",
@@ -346,7 +350,7 @@ record PolicyFixedRules(
         // The pair is looked up again, because another CPU may have added it in the meantime.
         chains.put(
                 "first_frame",
-                expand(
+                List.of(
                         "iifname @sender_ports " + UNKNOWN_SENDER + " goto drop_spoofed",
                         "ether saddr @sender_macs " + UNKNOWN_SENDER + " goto drop_spoofed",
                         "add @senders { iifname . ether saddr } add @sender_ports { iifname }"
@@ -356,7 +360,7 @@ record PolicyFixedRules(
         // apply to foreign bridges, so they must not test MAC addresses that a pod has chosen.
         chains.put(
                 "from_other",
-                expand(
+                List.of(
                         "ether saddr @used_macs goto drop_closed",
                         "ether saddr @node_macs goto drop_closed",
                         "arp saddr ip @used4 goto drop_closed",
@@ -371,7 +375,7 @@ record PolicyFixedRules(
     private void addReceiverChains(Map<String, List<String>> chains) {
         chains.put(
                 "forward_rules",
-                expand(
+                List.of(
                         "iifname @open_ports goto between_pods",
                         "iifname " + PROBE + " goto from_probe",
                         "ether type arp accept",
@@ -381,11 +385,11 @@ record PolicyFixedRules(
                         "IP daddr PODS goto drop_closed"));
         chains.put(
                 "from_probe",
-                expand("oifname @open_ports goto to_open", GROUP + " drop", "goto drop_closed"));
+                List.of("oifname @open_ports goto to_open", GROUP + " drop", "goto drop_closed"));
         var unfiltered = bridgeNetfilter ? "" : "%s @isolated_ports jump unfiltered";
         chains.put(
                 "between_pods",
-                expand(
+                List.of(
                         "oifname " + PROBE + " accept",
                         unfiltered.replace("%s", "iifname"),
                         unfiltered.replace("%s", "oifname"),
@@ -399,7 +403,7 @@ record PolicyFixedRules(
                         "goto to_open"));
         chains.put(
                 "unfiltered",
-                expand(
+                List.of(
                         "ether type arp return",
                         DISCOVERY + " return",
                         GROUP + " drop",
@@ -407,7 +411,7 @@ record PolicyFixedRules(
                         "goto drop_egress"));
         chains.put(
                 "output_rules",
-                expand(
+                List.of(
                         "oifname @open_ports goto to_open",
                         "oifname " + PROBE + " IP daddr PROBES accept",
                         "oifname " + PROBE + " IP daddr PODS drop",
@@ -415,7 +419,7 @@ record PolicyFixedRules(
                         "IP daddr PODS goto drop_closed"));
         chains.put(
                 "to_open",
-                expand(
+                List.of(
                         "oifname . IP daddr @openN accept",
                         "ether type arp accept",
                         DISCOVERY + " accept",
@@ -428,28 +432,50 @@ record PolicyFixedRules(
      * Expands rule templates for both address families. Omits an empty template, and a rule that
      * tests for a member of an empty list.
      */
-    private List<String> expand(String... templates) {
+    private static List<String> expand(
+            List<String> templates, Map<String, String> v4, Map<String, String> v6) {
         var rules = new ArrayList<String>();
         for (var template : templates) {
-            if (PER_FAMILY.matcher(template).find()) {
-                rules.add(expand(template, false));
-                rules.add(expand(template, true));
-            } else if (!template.isEmpty()) {
-                rules.add(expand(template, false));
+            var words = List.of(template.split(" ", -1));
+            boolean perFamily = false;
+            for (var word : words) {
+                perFamily |= word.equals("IP") || isSetPerFamily(word);
+            }
+            for (var values : perFamily ? List.of(v4, v6) : List.of(v4)) {
+                var rule = substitute(words, values);
+                if (!rule.isEmpty() && !rule.contains(EMPTY_LIST)) {
+                    rules.add(rule);
+                }
             }
         }
-        rules.replaceAll(rule -> rule.replaceAll("ip6? daddr != \\{  } ", ""));
-        rules.removeIf(rule -> rule.contains("{  }"));
         return rules;
     }
 
-    private String expand(String template, boolean v6) {
-        return template.replaceAll("\\bIP\\b", v6 ? "ip6" : "ip")
-                .replaceAll("(@[a-z_]+)N\\b", v6 ? "$16" : "$14")
-                .replace("PODS", list(Cidr.merged(cidrs(v6).toList()).stream()))
-                .replace("PROBES", list(cidrs(v6).map(Cidr::probeAddress)))
-                .replaceAll("RESERVED[4N]", list(reserved(v6)))
-                .replace("TARGETS", list(reserved(true).map(each -> "0x" + each.bytes().hex())));
+    private static boolean isSetPerFamily(String word) {
+        return word.startsWith("@") && word.endsWith("N");
+    }
+
+    private static String substitute(List<String> words, Map<String, String> values) {
+        var rule = new StringJoiner(" ");
+        for (var word : words) {
+            rule.add(
+                    isSetPerFamily(word)
+                            ? word.substring(0, word.length() - 1) + values.get("N")
+                            : values.getOrDefault(word, word));
+        }
+        return rule.toString().replace(values.get("IP") + " daddr != " + EMPTY_LIST + " ", "");
+    }
+
+    /** Returns the values of the placeholders in rule templates for one address family. */
+    private Map<String, String> placeholders(boolean v6) {
+        return Map.of(
+                "IP", v6 ? "ip6" : "ip",
+                "N", v6 ? "6" : "4",
+                "PODS", list(Cidr.merged(cidrs(v6).toList()).stream()),
+                "PROBES", list(cidrs(v6).map(Cidr::probeAddress)),
+                "RESERVED4", list(reserved(false)),
+                "RESERVEDN", list(reserved(v6)),
+                "TARGETS", list(reserved(true).map(each -> "0x" + each.bytes().hex())));
     }
 
     private Stream<Cidr> cidrs(boolean v6) {
