@@ -5,6 +5,7 @@ package io.selvedge.driver;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 
 /**
@@ -28,6 +29,9 @@ public final class CpuPressure {
      */
     private static final int MAX_TASKS_PER_CPU = 3;
 
+    /** The time for which a result is reused. The kernel updates PSI every two seconds. */
+    private static final long MAX_AGE_NANOS = 1_000_000_000;
+
     private static final Pattern PSI_SOME_AVG10 =
             Pattern.compile("some avg10=(\\d+).*", Pattern.DOTALL);
 
@@ -36,13 +40,18 @@ public final class CpuPressure {
 
     private final Path proc;
     private final int processors;
+    private final LongSupplier nanos;
+    private long readAt;
+    private boolean high;
 
     public CpuPressure() {
-        this(Path.of("/proc"), Runtime.getRuntime().availableProcessors());
+        this(Path.of("/proc"), Runtime.getRuntime().availableProcessors(), System::nanoTime);
     }
 
     /** Creates a detector that reads from the given directory instead of {@code /proc}. */
-    CpuPressure(Path proc, int processors) {
+    CpuPressure(Path proc, int processors, LongSupplier nanos) {
+        this.nanos = nanos;
+        this.readAt = nanos.getAsLong() - MAX_AGE_NANOS;
         this.proc = proc;
         this.processors = processors;
     }
@@ -51,7 +60,16 @@ public final class CpuPressure {
      * Returns whether the CPUs were overloaded during the last few seconds. Returns false if the
      * kernel provides no load data.
      */
-    public boolean isHigh() {
+    public synchronized boolean isHigh() {
+        long now = nanos.getAsLong();
+        if (now - readAt >= MAX_AGE_NANOS) {
+            readAt = now;
+            high = read();
+        }
+        return high;
+    }
+
+    private boolean read() {
         try {
             var some = PSI_SOME_AVG10.matcher(Files.readString(proc.resolve("pressure/cpu")));
             return some.matches()

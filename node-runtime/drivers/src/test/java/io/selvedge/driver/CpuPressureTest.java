@@ -12,6 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class CpuPressureTest {
     @TempDir private Path proc;
+    private long nanos;
 
     @Test
     void isHighWhenTasksStallMostOfTheTime() throws IOException {
@@ -44,8 +45,20 @@ class CpuPressureTest {
         assertThat(pressure().isHigh()).isFalse();
     }
 
+    @Test
+    void readsTheKernelAtMostOncePerSecond() throws IOException {
+        var pressure = pressure();
+        assertThat(pressure.isHigh()).isFalse();
+        Files.writeString(proc.resolve("loadavg"), "0.10 0.40 2.10 9/480 1234\n");
+
+        nanos += 999_999_999;
+        assertThat(pressure.isHigh()).isFalse();
+        nanos++;
+        assertThat(pressure.isHigh()).isTrue();
+    }
+
     private CpuPressure pressure() {
-        return new CpuPressure(proc, 2);
+        return new CpuPressure(proc, 2, () -> nanos);
     }
 
     private void writeCpuPsi(String text) throws IOException {
