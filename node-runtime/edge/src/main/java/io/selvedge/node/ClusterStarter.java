@@ -65,8 +65,6 @@ final class ClusterStarter implements AutoCloseable {
             Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(30));
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
-    private static final int FIRST_PROBE_POLLS = 10;
 
     /**
      * The maximum time to wait for the actor system at shutdown, so that the entities' last events
@@ -127,21 +125,25 @@ final class ClusterStarter implements AutoCloseable {
     }
 
     /**
-     * Returns the current paths to this node's peers, and whether the set of peers is final. More
+     * Returns the current paths to this node's peers, and whether they are final and probed. More
      * peers may still appear while the node's records differ from those of its gossip neighbors, or
      * while it lacks the records of some Community members.
      */
     private StatusRegistry.Paths paths() {
-        var view = currentView();
-        boolean known =
-                view.communities().entrySet().stream()
-                        .filter(each -> view.isMember(identity.subject(), each.getKey()))
-                        .allMatch(each ->
-                                view.members(each.getKey())
-                                        .equals(each.getValue().payload().members()));
         var paths = statusRegistry.paths();
         return new StatusRegistry.Paths(
-                paths.peers(), paths.complete() && known && statusRegistry.replication().inSync());
+                paths.peers(),
+                paths.complete()
+                        && statusRegistry.replication().inSync()
+                        && statusRegistry.health() != PathHealth.UNKNOWN
+                        && knowsAllMembers(currentView()));
+    }
+
+    private boolean knowsAllMembers(View view) {
+        return view.communities().entrySet().stream()
+                .filter(each -> view.isMember(identity.subject(), each.getKey()))
+                .allMatch(each ->
+                        view.members(each.getKey()).equals(each.getValue().payload().members()));
     }
 
     /**
@@ -260,13 +262,6 @@ final class ClusterStarter implements AutoCloseable {
     }
 
     private void join() {
-        // Let the first health probes finish, because they take less time than starting the Akka
-        // cluster.
-        for (int i = 0;
-                i < FIRST_PROBE_POLLS && statusRegistry.health() == PathHealth.UNKNOWN;
-                i++) {
-            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
-        }
         joinGate.await();
         synchronized (this) {
             if (!closed) {

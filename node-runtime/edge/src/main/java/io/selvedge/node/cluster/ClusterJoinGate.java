@@ -4,20 +4,21 @@ package io.selvedge.node.cluster;
 
 import io.selvedge.node.status.StatusRegistry.Paths;
 import io.selvedge.paths.PeerPath.PathType;
+import io.selvedge.paths.PeerPath.State;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Delays joining the Akka cluster while the host is overloaded, so that tunnel setup gets the CPU
- * first. The wait ends when the load drops, when the paths to all peers are stable, or when it
- * times out.
+ * Delays joining the Akka cluster, so that tunnel setup gets the CPU first. A node waits until its
+ * tunnels are up, because Akka's connections run inside them. On an overloaded host it then waits
+ * until the load drops or the paths to all peers are stable. Both waits time out.
  *
  * @param overloaded returns whether the host is overloaded
  * @param paths returns the current paths to the peers
- * @param interval the interval between checks, which is also the minimum time for which the paths
- *     must be stable
+ * @param interval the time that a node with a working tunnel waits for its other tunnels, and the
+ *     minimum time for which the paths must be stable on an overloaded host
  */
 public record ClusterJoinGate(
         BooleanSupplier overloaded, Supplier<Paths> paths, Duration interval) {
@@ -33,8 +34,35 @@ public record ClusterJoinGate(
      */
     private static final int PEERS_PER_INTERVAL = 8;
 
+    private static final int POLLS_PER_INTERVAL = 40;
+
     /** Blocks until the node may join the Akka cluster or the thread is interrupted. */
     public void await() {
+        awaitTunnels();
+        awaitCpu();
+    }
+
+    void awaitTunnels() {
+        int connected = 0;
+        for (int polls = 0;
+                polls < MAX_INTERVALS * POLLS_PER_INTERVAL
+                        && connected < POLLS_PER_INTERVAL
+                        && !Thread.currentThread().isInterrupted();
+                polls++) {
+            var now = paths.get();
+            if (now.complete()) {
+                return;
+            }
+            var all = now.peers().values();
+            // A cloud agent has no tunnels, and reaches the other cloud nodes without them.
+            if (all.isEmpty() || all.stream().anyMatch(path -> path.state() == State.UP)) {
+                connected++;
+            }
+            LockSupport.parkNanos(this, interval.toNanos() / POLLS_PER_INTERVAL);
+        }
+    }
+
+    void awaitCpu() {
         var before = paths.get();
         long maxDirect = 0;
         int stable = 0;

@@ -12,12 +12,31 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 class ClusterJoinGateTest {
     private static final Paths INCOMPLETE = paths(0, false);
 
     private int polls;
+
+    @Test
+    void joinsAsSoonAsAllTunnelsAreUp() {
+        new ClusterJoinGate(() -> false, () -> paths(0, ++polls >= 3), Duration.ofNanos(1)).await();
+        assertThat(polls).isEqualTo(4);
+    }
+
+    @Test
+    void waitsOneIntervalForOtherTunnelsAfterTheFirstIsUp() {
+        awaitTunnels(() -> ++polls > 100 ? INCOMPLETE : disconnected());
+        assertThat(polls).isEqualTo(140);
+    }
+
+    @Test
+    void joinsAfterTwelveIntervalsWithoutAnyTunnel() {
+        awaitTunnels(() -> ++polls > 1_000 ? paths(0, true) : disconnected());
+        assertThat(polls).isEqualTo(480);
+    }
 
     @Test
     void doesNotWaitOnIdleHost() {
@@ -40,15 +59,32 @@ class ClusterJoinGateTest {
 
     @Test
     void stopsWaitingAfterTimeout() {
-        new ClusterJoinGate(() -> true, () -> paths(++polls, false), Duration.ofNanos(1)).await();
+        new ClusterJoinGate(() -> true, () -> paths(++polls, false), Duration.ofNanos(1)).awaitCpu();
         assertThat(polls).isBetween(10, 20);
     }
 
     @Test
     void waitsLongerWhileManyPathsComeUp() {
         new ClusterJoinGate(() -> true, () -> manyPaths(Math.min(++polls, 20)), Duration.ofNanos(1))
-                .await();
+                .awaitCpu();
         assertThat(polls).isEqualTo(23);
+    }
+
+    private static void awaitTunnels(Supplier<Paths> paths) {
+        new ClusterJoinGate(() -> false, paths, Duration.ofNanos(1)).awaitTunnels();
+    }
+
+    private static Paths disconnected() {
+        var path =
+                new PeerPath(
+                        "cloud1",
+                        PeerPath.State.DOWN,
+                        PeerPath.PathType.RELAY,
+                        List.of(),
+                        List.of(),
+                        0,
+                        PeerPath.Details.NONE);
+        return new Paths(new TreeMap<>(Map.of("cloud1", path)), false);
     }
 
     private static Paths manyPaths(int count) {
@@ -68,7 +104,7 @@ class ClusterJoinGateTest {
                             return remaining.removeFirst();
                         },
                         Duration.ofNanos(1))
-                .await();
+                .awaitCpu();
     }
 
     private static Paths paths(int since, boolean complete) {
