@@ -8,8 +8,10 @@ import akka.actor.Address;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
+import akka.actor.typed.eventstream.EventStream;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.ClusterEvent.CurrentClusterState;
+import akka.cluster.ClusterEvent.MemberEvent;
 import akka.cluster.UniqueAddress;
 import akka.cluster.typed.Cluster;
 import akka.cluster.typed.JoinSeedNodes;
@@ -25,6 +27,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -75,6 +78,9 @@ public final class AkkaClusterManager implements AutoCloseable {
      */
     private static final Duration FAST_GOSSIP_DURATION = Duration.ofSeconds(10);
 
+    /** The factor by which an edge polls less often while its membership is stable. */
+    private static final int IDLE_POLL_FACTOR = 5;
+
     private final ClusterSettings settings;
     private final ClusterTimings timings;
     private final ReachableNodes reachableNodes;
@@ -108,6 +114,8 @@ public final class AkkaClusterManager implements AutoCloseable {
     private @Nullable CurrentClusterState lastClusterState;
     private long changedNanos;
     private boolean fastGossip;
+    private @Nullable Future<?> nextPoll;
+    private boolean idle;
     private RejoinNotifier rejoinNotifier = new RejoinNotifier();
 
     private AkkaClusterManager(
@@ -133,11 +141,8 @@ public final class AkkaClusterManager implements AutoCloseable {
             ReachableNodes reachableNodes,
             ClusterComponent component) {
         var manager = new AkkaClusterManager(settings, timings, reachableNodes, component);
-        long poll = timings.pollInterval().toNanos();
         manager.thread.execute(manager::startSystem);
-        var _ =
-                manager.thread.scheduleWithFixedDelay(
-                        manager::poll, poll, poll, TimeUnit.NANOSECONDS);
+        manager.thread.execute(manager::poll);
         return manager;
     }
 
@@ -275,6 +280,7 @@ public final class AkkaClusterManager implements AutoCloseable {
             lastHealthyNanos = System.nanoTime();
             running = current;
             rejoinNotifier = new RejoinNotifier();
+            onMemberEvent();
             system.classicSystem()
                     .registerOnTermination(() -> onThread(() -> onTerminated(current)));
             CoordinatedShutdown.get(system)
@@ -303,6 +309,16 @@ public final class AkkaClusterManager implements AutoCloseable {
         return Behaviors.setup(context -> {
             if (!settings.isCloud()) {
                 RejoinNotifier.listen(context, sender -> onThread(() -> onRejoinRequest(sender)));
+                Behavior<MemberEvent> listener =
+                        Behaviors.receiveMessage(_ -> {
+                            onThread(this::onMemberEvent);
+                            return Behaviors.same();
+                        });
+                context.getSystem()
+                        .eventStream()
+                        .tell(
+                                new EventStream.Subscribe<>(
+                                        MemberEvent.class, context.spawn(listener, "members")));
             }
             component.spawn(context);
             return Behaviors.empty();
@@ -361,16 +377,52 @@ public final class AkkaClusterManager implements AutoCloseable {
 
     private void poll() {
         var current = running;
-        if (current == null) {
-            return;
+        boolean wasIdle = idle;
+        idle = false;
+        if (wasIdle) {
+            lastHealthyNanos = System.nanoTime(); // A split may have begun only just now.
         }
-        if (!fastGossip) {
-            accelerateGossip();
+        if (current != null) {
+            if (!fastGossip) {
+                accelerateGossip();
+            }
+            if (settings.isCloud()) {
+                pollAsCloudNode(current);
+            } else {
+                pollAsEdge(current);
+            }
         }
-        if (settings.isCloud()) {
-            pollAsCloudNode(current);
-        } else if (!isSplitFromCloud(current)) {
+        schedulePoll();
+    }
+
+    private void schedulePoll() {
+        long delay = timings.pollInterval().toNanos() * (idle ? IDLE_POLL_FACTOR : 1);
+        if (!thread.isShutdown()) {
+            nextPoll = thread.schedule(this::poll, delay, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void onMemberEvent() {
+        changedNanos = System.nanoTime();
+        if (idle && nextPoll != null) {
+            nextPoll.cancel(false);
+            poll();
+        }
+    }
+
+    /** Returns whether the cluster state has not changed recently. */
+    private boolean isStable() {
+        return System.nanoTime() - changedNanos >= FAST_GOSSIP_DURATION.toNanos();
+    }
+
+    private void pollAsEdge(RunningActorSystem current) {
+        boolean siteChanging = current.hasLocalMemberInTransition();
+        if (siteChanging) {
+            current.runLeaderActions();
+        }
+        if (!isSplitFromCloud(current)) {
             lastHealthyNanos = System.nanoTime();
+            idle = current.isUp() && !siteChanging && isStable();
         } else if (System.nanoTime() - lastHealthyNanos > timings.rejoinAfter().toNanos()) {
             lastHealthyNanos = System.nanoTime();
             restart("a cloud node is reachable but is no longer a member of this node's cluster");
@@ -378,6 +430,8 @@ public final class AkkaClusterManager implements AutoCloseable {
     }
 
     private void pollAsCloudNode(RunningActorSystem current) {
+        // All gossip of a single cloud node goes to edges, and no failover depends on it.
+        mailboxes.skipExtraGossip(isStable() && current.isOnlyLocalMember());
         // Retry periodically, because the result of mayForm() changes over time.
         if (System.nanoTime() - lastJoinNanos > JOIN_RETRY_INTERVAL.toNanos()) {
             join();
@@ -398,9 +452,7 @@ public final class AkkaClusterManager implements AutoCloseable {
             lastClusterState = state;
             changedNanos = System.nanoTime();
         }
-        if ((settings.isCloud() || !current.isUp())
-                && current.isConverging()
-                && System.nanoTime() - changedNanos < FAST_GOSSIP_DURATION.toNanos()) {
+        if ((settings.isCloud() || !current.isUp()) && current.isConverging() && !isStable()) {
             current.gossipNow();
             fastGossip = true;
             var _ =

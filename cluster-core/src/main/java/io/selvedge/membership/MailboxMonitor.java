@@ -28,6 +28,7 @@ public final class MailboxMonitor extends Setup {
     private final LongAdder dropped = new LongAdder();
     private final JoinRateLimiter joinLimiter = new JoinRateLimiter();
     private final Consumer<String> onOverflow;
+    private volatile boolean skipExtraGossip;
 
     /**
      * Creates a monitor with all counters at zero.
@@ -74,7 +75,18 @@ public final class MailboxMonitor extends Setup {
         return joinLimiter;
     }
 
+    /**
+     * Sets whether Akka's two extra gossip rounds per interval are skipped. With several data
+     * centers, Akka runs them even while nothing changes.
+     */
+    void skipExtraGossip(boolean skip) {
+        skipExtraGossip = skip;
+    }
+
     boolean isRateLimited(Envelope envelope) {
+        if (envelope.message() instanceof InternalClusterAction.GossipSpeedupTick$) {
+            return skipExtraGossip;
+        }
         return envelope.message() instanceof InternalClusterAction.InitJoin
                 && !joinLimiter.allows(envelope.sender().path().address(), System.nanoTime());
     }

@@ -90,9 +90,34 @@ record RunningActorSystem(ActorSystem<?> system, Cluster cluster, long startNano
      * periodically.
      */
     void gossipNow() {
-        var daemon = system.classicSystem().actorSelection("/system/cluster/core/daemon");
-        daemon.tell(InternalClusterAction.GossipTick$.MODULE$, ActorRef.noSender());
-        daemon.tell(InternalClusterAction.LeaderActionsTick$.MODULE$, ActorRef.noSender());
+        tellDaemon(InternalClusterAction.GossipTick$.MODULE$);
+        runLeaderActions();
+    }
+
+    /** Makes this node admit and remove members now, if it is the leader of its data center. */
+    void runLeaderActions() {
+        tellDaemon(InternalClusterAction.LeaderActionsTick$.MODULE$);
+    }
+
+    /** Returns whether a member of this node's data center has any status other than Up. */
+    boolean hasLocalMemberInTransition() {
+        return localMembers().anyMatch(member -> !member.status().equals(MemberStatus.up()));
+    }
+
+    /** Returns whether this node is the only member of its data center. */
+    boolean isOnlyLocalMember() {
+        return localMembers().count() == 1;
+    }
+
+    private void tellDaemon(Object tick) {
+        system.classicSystem()
+                .actorSelection("/system/cluster/core/daemon")
+                .tell(tick, ActorRef.noSender());
+    }
+
+    private Stream<Member> localMembers() {
+        var own = cluster.selfMember().dataCenter();
+        return members().filter(member -> member.dataCenter().equals(own));
     }
 
     private Stream<Member> members() {

@@ -234,6 +234,14 @@ public final class Gossip {
         return antiEntropy.isInSync();
     }
 
+    /**
+     * Returns whether nothing has changed for a while, and nothing waits to be sent or compared.
+     * Every second tick then has no effect.
+     */
+    public boolean isIdle() {
+        return neighbourhood.isIdle(ticks);
+    }
+
     /** Returns whether a message from the neighbour arrived within the given duration. */
     public boolean wasSeenWithin(Duration window, Subject neighbour, Instant now) {
         var known = neighbourhood.get(neighbour);

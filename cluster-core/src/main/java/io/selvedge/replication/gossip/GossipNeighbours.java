@@ -263,6 +263,15 @@ final class GossipNeighbours {
         }
     }
 
+    /** Returns whether the only remaining work is to poll random neighbours. */
+    boolean isIdle(long tick) {
+        return tick - lastChangeTick >= IDLE_AFTER_TICKS
+                && revision() == lastRevision
+                && differing.isEmpty()
+                && unconfirmed.isEmpty()
+                && stalled.isEmpty();
+    }
+
     boolean differs() {
         return !differing.isEmpty();
     }

@@ -157,6 +157,11 @@ public final class RecordReplica {
         return gossip.isInSync();
     }
 
+    /** Returns whether gossip is idle, in which case the caller may deliver ticks in pairs. */
+    public boolean isIdle() {
+        return gossip.isIdle();
+    }
+
     /**
      * Returns the number of rejections since startup by reason. Reasons that never occurred are
      * omitted.

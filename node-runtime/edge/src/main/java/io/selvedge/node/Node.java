@@ -165,7 +165,12 @@ public final class Node implements LivenessCheck, AutoCloseable {
         var lock = DirectoryLock.acquire(settings.dataDir());
         new SysctlBackup(settings.dataDir()).save(settings.cniBridge());
         var reporting = new ReportWiring();
-        statusRegistry.faults().setListener(reporting::fault);
+        statusRegistry
+                .faults()
+                .setListener((component, message, cleared) -> {
+                    reporting.fault(component, message, cleared);
+                    statusRegistry.notifyChange();
+                });
         var ledger = new DriverOperationCounter(reporting::operation);
         var host = new CommandRunner(List.of());
         var pods = new PodPinger(host, new ProbeNamespace(host, settings.probeNamespace()));
@@ -186,6 +191,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
         }
         var probes = new ProbeCounts();
         var kernel = new KernelMonitor(settings.managedDevices());
+        kernel.onCounterChange(statusRegistry::notifyChange);
         var dnsFallback =
                 new DnsFallbackController(
                         settings.dns(),
@@ -193,7 +199,12 @@ public final class Node implements LivenessCheck, AutoCloseable {
                         statusRegistry,
                         gap -> reporting.pastFault(DnsController.COMPONENT, gap));
         kernel.onTableChange(DnsFallbackTable.NAME, _ -> dnsFallback.onTableChange());
-        var podDns = new PodDnsMonitor(host, pods.probe(), statusRegistry.faults());
+        var podDns =
+                new PodDnsMonitor(
+                        host,
+                        pods.probe(),
+                        statusRegistry.faults(),
+                        () -> kernel.changes() + kernel.foreignRuleChanges());
         kernel.onTableChange(DnsNatTable.NAME, _ -> podDns.onTableChange());
         var dns =
                 new DnsController(
@@ -288,7 +299,6 @@ public final class Node implements LivenessCheck, AutoCloseable {
                         settings.cniConfDir().resolve(CniDriver.FILE),
                         settings.dataDir().resolve(BootFilterDriver.FILE),
                         settings.dataDir().resolve(NftPolicyTable.BOOT_FILE)),
-                Duration.ofSeconds(2),
                 () -> agent.tell(new NodeGuardian.InputReceived(new NodeInput.DriftSuspected())));
     }
 
@@ -321,6 +331,14 @@ public final class Node implements LivenessCheck, AutoCloseable {
                                     + " NAME TYPE, queries NUMBER, explain A B, ping A B"
                                     + " COUNT, restart-cluster, GET /v1/openapi.json\"}");
         };
+    }
+
+    /**
+     * Triggers a drift check if a file of the plan has changed since the last call. Must be called
+     * from one thread, every few seconds.
+     */
+    public void checkFiles() {
+        files.check();
     }
 
     /** Blocks until the node agent's actor system has terminated. */
@@ -357,9 +375,10 @@ public final class Node implements LivenessCheck, AutoCloseable {
     }
 
     private static SortedMap<String, Duration> hung(StatusRegistry statusRegistry) {
-        return statusRegistry
-                .heartbeats()
-                .overdue(PRESSURE.isHigh() ? HUNG_AFTER_OVERLOADED : HUNG_AFTER);
+        var hung = statusRegistry.heartbeats().overdue(HUNG_AFTER);
+        return !hung.isEmpty() && PRESSURE.isHigh()
+                ? statusRegistry.heartbeats().overdue(HUNG_AFTER_OVERLOADED)
+                : hung;
     }
 
     @Override
@@ -384,7 +403,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
             joinRelay.close();
         }
         kernel.close();
-        files.close();
+
         dns.close();
         cluster.close();
         agent.terminate();

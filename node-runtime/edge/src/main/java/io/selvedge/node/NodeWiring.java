@@ -235,7 +235,12 @@ record NodeWiring(
                         settings.hostRoot().resolve("run/xtables.lock"));
         kernel.onRuleDeleted(hostPorts::onRuleDeleted);
         var portConnections = new AtomicLong();
-        kernel.onQuotaDepleted(NftBlockedPorts.NAME, portConnections::incrementAndGet);
+        kernel.onQuotaDepleted(
+                NftBlockedPorts.NAME,
+                () -> {
+                    portConnections.incrementAndGet();
+                    statusRegistry.notifyChange();
+                });
         return new HostChecks(
                 new HostChecks.Dependencies(
                         host,

@@ -68,6 +68,7 @@ public final class KernelMonitor implements AutoCloseable {
     private final Map<Integer, Runnable> routeLossListeners = new ConcurrentHashMap<>();
     private final Map<String, IntConsumer> tableListeners = new ConcurrentHashMap<>();
     private final AtomicLong changes = new AtomicLong();
+    private volatile Runnable counterListener = () -> {};
     private final AtomicLong foreignRuleChanges = new AtomicLong();
     private volatile Consumer<NetlinkMessage> deletedRuleListener = _ -> {};
     private volatile Consumer<String> linkListener = _ -> {};
@@ -183,9 +184,22 @@ public final class KernelMonitor implements AutoCloseable {
         linkListener = listener;
     }
 
+    /**
+     * Sets the listener that runs on a monitor thread after each increase of {@link #changes} or
+     * {@link #foreignRuleChanges}. It must return quickly.
+     */
+    public void onCounterChange(Runnable listener) {
+        counterListener = listener;
+    }
+
+    private void increment(AtomicLong counter) {
+        counter.incrementAndGet();
+        counterListener.run();
+    }
+
     private void onEvent(boolean foreign, boolean loss) {
         if (foreign) {
-            foreignRuleChanges.incrementAndGet();
+            increment(foreignRuleChanges);
         }
         if (foreign && foreignNotifyScheduled.compareAndSet(false, true)) {
             long millis = foreignThrottle.reserve(Instant.EPOCH.plusNanos(System.nanoTime()));
@@ -327,7 +341,7 @@ public final class KernelMonitor implements AutoCloseable {
     }
 
     private void countChange() {
-        changes.incrementAndGet();
+        increment(changes);
     }
 
     private void handleNftEvent(NftEvent event) {

@@ -103,6 +103,7 @@ public final class RunNodeCommand implements Callable<Integer> {
             var heap = new HeapTrimmer();
             while (!node.awaitTermination(Watchdog.CHECK_INTERVAL)) {
                 watchdog.check();
+                node.checkFiles();
                 heap.trimIfGrown();
             }
             if (shutdownHook.getState() == Thread.State.NEW) {

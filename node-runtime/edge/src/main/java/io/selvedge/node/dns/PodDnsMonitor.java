@@ -4,15 +4,18 @@ package io.selvedge.node.dns;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.driver.nft.service.DnsNatTable;
 import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.plan.service.PodDnsPath;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +41,13 @@ public final class PodDnsMonitor implements AutoCloseable {
     private static final Duration LAST_QUERY_TIMEOUT = Duration.ofSeconds(5);
 
     private static final long INTERVAL_MILLIS = 10_000;
+
+    /**
+     * The number of probes of which one includes TCP while the host's network does not change. A
+     * query over TCP costs three times as much CPU time as one over UDP.
+     */
+    private static final int TCP_EVERY = 6;
+
     private static final long RETRY_MILLIS = 1_000;
     private static final long DIAGNOSIS_INTERVAL_MILLIS = 20_000;
 
@@ -50,6 +60,7 @@ public final class PodDnsMonitor implements AutoCloseable {
     private final DnsNatTable table;
     private final PodDnsProbe probe;
     private final ActiveFaults faults;
+    private final LongSupplier hostChanges;
     private final Semaphore wakeUps = new Semaphore(0);
     private final AtomicBoolean tableChanged = new AtomicBoolean();
     private final Thread worker = Thread.ofVirtual().name("pod-dns").unstarted(this::run);
@@ -58,10 +69,20 @@ public final class PodDnsMonitor implements AutoCloseable {
 
     // Only the worker uses these fields.
     private int failures;
+    private int probes;
+    private List<Object> probedState = List.of();
     private long probeDue = Long.MIN_VALUE;
     private long diagnosisDue = Long.MIN_VALUE;
 
-    public PodDnsMonitor(CommandRunner host, ProbeNamespace pod, ActiveFaults faults) {
+    /**
+     * Creates a monitor that starts with the first path.
+     *
+     * @param hostChanges a counter of the changes to the host's network and to foreign firewall
+     *     rules
+     */
+    public PodDnsMonitor(
+            CommandRunner host, ProbeNamespace pod, ActiveFaults faults, LongSupplier hostChanges) {
+        this.hostChanges = hostChanges;
         this.table = new DnsNatTable(host);
         this.probe = new PodDnsProbe(host, pod);
         this.faults = faults;
@@ -96,7 +117,7 @@ public final class PodDnsMonitor implements AutoCloseable {
      */
     @Nullable String check() {
         var path = desired;
-        var failure = path == null ? null : firstFailure(path, QUERY_TIMEOUT);
+        var failure = path == null ? null : firstFailure(path, QUERY_TIMEOUT, true);
         return failure == null ? null : faults.active().getOrDefault(PATH_FAULT, failure.summary());
     }
 
@@ -131,7 +152,7 @@ public final class PodDnsMonitor implements AutoCloseable {
             return;
         }
         var timeout = failures + 1 < FAILURE_THRESHOLD ? QUERY_TIMEOUT : LAST_QUERY_TIMEOUT;
-        var failure = listening ? firstFailure(path, timeout) : null;
+        var failure = listening ? firstFailure(path, timeout, isTcpDue(path)) : null;
         failures = failure == null ? 0 : failures + 1;
         if (failure == null) {
             faults.clear(PATH_FAULT);
@@ -143,9 +164,21 @@ public final class PodDnsMonitor implements AutoCloseable {
         probeDue = now() + (failure == null ? INTERVAL_MILLIS : RETRY_MILLIS);
     }
 
-    private PodDnsProbe.@Nullable Failure firstFailure(PodDnsPath path, Duration timeout) {
+    /** Returns whether a probe must include TCP. Changes of iptables-legacy cause no events. */
+    private boolean isTcpDue(PodDnsPath path) {
+        var before = probedState;
+        probedState = List.of(path, hostChanges.getAsLong());
+        return probes++ % TCP_EVERY == 0
+                || failures > 0
+                || !probedState.equals(before)
+                || LegacyIptables.hasTables(false)
+                || LegacyIptables.hasTables(true);
+    }
+
+    private PodDnsProbe.@Nullable Failure firstFailure(
+            PodDnsPath path, Duration timeout, boolean tcp) {
         try {
-            return probe.firstFailure(path, timeout);
+            return probe.firstFailure(path, timeout, tcp);
         } catch (IOException noProbePod) {
             // The reconciler recreates the probe pod, and reports a fault if that fails.
             LOG.debug("failed to send DNS queries from the probe pod", noProbePod);

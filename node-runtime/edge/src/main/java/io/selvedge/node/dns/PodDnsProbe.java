@@ -75,7 +75,16 @@ record PodDnsProbe(CommandRunner host, ProbeNamespace pod) {
      * @throws IOException if the probe pod does not exist or has no address
      */
     @Nullable Failure firstFailure(PodDnsPath path, Duration timeout) throws IOException {
-        var targets = targets(path);
+        return firstFailure(path, timeout, true);
+    }
+
+    /** Like {@link #firstFailure(PodDnsPath, Duration)}, but can omit the queries over TCP. */
+    @Nullable Failure firstFailure(PodDnsPath path, Duration timeout, boolean tcp)
+            throws IOException {
+        var targets =
+                targets(path).stream()
+                        .filter(target -> tcp || target.transport() == Transport.UDP)
+                        .toList();
         return targets.isEmpty() ? null : pod.inside().call(() -> query(targets, timeout)).orElse(null);
     }
 

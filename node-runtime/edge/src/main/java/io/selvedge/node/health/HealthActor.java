@@ -22,6 +22,7 @@ import io.selvedge.node.paths.Prober;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.OwnHealth;
 import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.timer.AdaptiveTicker;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.PathHealth;
@@ -143,6 +144,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
 
     private final Dependencies deps;
     private final TimerScheduler<Command> timers;
+    private final AdaptiveTicker<Command> ticker;
     private final PathDiagnoser diagnoser;
     private final IcmpProber.Listener listener;
     private final HealthProbeHistory history = new HealthProbeHistory();
@@ -212,7 +214,10 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                         self.tell(new ProbeMissed(address));
                     }
                 };
-        timers.startTimerWithFixedDelay(new Tick(), TICK);
+        ticker =
+                new AdaptiveTicker<>(
+                        context, timers, new Tick(), TICK, AdaptiveTicker.IDLE_INTERVAL);
+        deps.statusRegistry().onChange(ticker::wake);
     }
 
     public static Behavior<Command> create(Dependencies deps) {
@@ -236,6 +241,9 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     }
 
     private Behavior<Command> onPlanApplied(PlanApplied applied) {
+        if (!applied.plan().equals(plan)) {
+            ticker.wake();
+        }
         plan = applied.plan();
         connectors = probeTargets.connectorsByTarget(applied.plan());
         boolean inCloud = !applied.plan().cloud().connectorAddresses().isEmpty();
@@ -288,6 +296,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         if (!deps.busy().getAsBoolean()
                 && latencies.answered(answer.address(), answer.millis(), nowMillis())
                 && deps.statusRegistry().serviceState().locality() != null) {
+            ticker.wake();
             probers.values()
                     .forEach(prober -> prober.probeFast(new TreeSet<>(Set.of(answer.address()))));
         }
@@ -305,6 +314,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     }
 
     private Behavior<Command> onMissed(ProbeMissed miss) {
+        ticker.wake();
         history.missed(miss.address(), nowMillis());
         reportConnector(miss.address(), false);
         return this;
@@ -332,6 +342,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     }
 
     private Behavior<Command> onTaskFinished(TaskFinished finished) {
+        ticker.wake();
         finished.callback().run();
         return this;
     }
@@ -340,6 +351,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
      * Repeats all diagnoses after a firewall change, which may have blocked or unblocked traffic.
      */
     private Behavior<Command> onFirewallChanged() {
+        ticker.wake();
         diagnoses.invalidate();
         pathMtus.invalidate(nowMillis());
         tcpUdpProbe.invalidate(nowMillis());
@@ -348,6 +360,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
 
     /** Rechecks TCP to all peers, because the notification does not identify the destination. */
     private Behavior<Command> onSynRetransmitted() {
+        ticker.wake();
         tcpUdpProbe.invalidate(nowMillis());
         return this;
     }
@@ -388,8 +401,8 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         deps.statusRegistry().publish(new StatusRegistry.Tunnels(healths));
         deps.hostChecks().tick(current);
         reportPeers(current, healths);
-        changes.observe(current, healths, OwnHealth.of(deps.statusRegistry()), nowMillis())
-                .forEach(deps.core());
+        var own = OwnHealth.of(deps.statusRegistry());
+        changes.observe(current, healths, own, nowMillis()).forEach(deps.core());
         var verified =
                 new NodeInput.RelaysVerified(
                         HealthEvaluator.verifiedRelays(current, paths, healths));
@@ -397,6 +410,11 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
             lastRelayReport = verified;
             deps.core().accept(verified);
         }
+        ticker.endTick(
+                own.health() == PathHealth.HEALTHY
+                        && healths.values().stream()
+                                .allMatch(each -> each.health() == PathHealth.HEALTHY)
+                        && deps.hostChecks().isIdleFor(AdaptiveTicker.IDLE_INTERVAL.toMillis()));
         return this;
     }
 

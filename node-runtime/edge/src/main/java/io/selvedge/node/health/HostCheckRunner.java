@@ -47,6 +47,7 @@ final class HostCheckRunner {
     private @Nullable Object checkedInputs;
     private volatile boolean running;
     private volatile long dueAt;
+    private boolean postponed;
     private boolean suspected;
     private int failures;
 
@@ -70,8 +71,8 @@ final class HostCheckRunner {
     void tick(Plan plan) {
         var inputs = check.inputs(plan);
         long now = millis.getAsLong();
-        boolean triggered =
-                !inputs.equals(checkedInputs) && throttle.left(Instant.ofEpochMilli(now)) > 0;
+        postponed = !inputs.equals(checkedInputs);
+        boolean triggered = postponed && throttle.left(Instant.ofEpochMilli(now)) > 0;
         if (running || !(triggered || now >= dueAt)) {
             return;
         }
@@ -79,8 +80,14 @@ final class HostCheckRunner {
             throttle.take();
         }
         checkedInputs = inputs;
+        postponed = false;
         running = true;
         executor.execute(() -> run(plan));
+    }
+
+    /** Returns whether no run is in progress, postponed, or due within the given time. */
+    boolean isIdleFor(long durationMillis) {
+        return !running && !postponed && dueAt - millis.getAsLong() > durationMillis;
     }
 
     private void run(Plan plan) {

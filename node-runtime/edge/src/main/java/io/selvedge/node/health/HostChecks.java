@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * Runs the checks for the traffic that tunnel probes do not cover: egress, hostPorts, gossip, the
  * path from a cloud agent to the edges, and the path from a connector to the API servers. Each
  * check blocks on its own thread, so a slow check delays no other check. {@link #tick} must be
- * called from one thread, about once per second.
+ * called from one thread, about once per second unless the checks are idle.
  */
 public final class HostChecks implements AutoCloseable {
 
@@ -124,6 +124,11 @@ public final class HostChecks implements AutoCloseable {
         notices.tick(plan);
     }
 
+    /** Returns whether {@link #tick} can wait for the given time, unless the host changes. */
+    boolean isIdleFor(long millis) {
+        return runners.stream().allMatch(runner -> runner.isIdleFor(millis));
+    }
+
     private void pollLegacyRules() {
         int hash =
                 Stream.of(false, true)
@@ -134,6 +139,7 @@ public final class HostChecks implements AutoCloseable {
         if (hash != legacyHash) {
             legacyHash = hash;
             legacyChanges.incrementAndGet();
+            deps.statusRegistry().notifyChange();
         }
     }
 

@@ -65,13 +65,8 @@ import org.slf4j.LoggerFactory;
 public final class PathController implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PathController.class);
 
-    /**
-     * The number of ticks between two reads of the path routes when no change has been reported.
-     */
-    private static final int ROUTE_RESYNC_TICKS = 30;
-
-    /** The number of ticks between two polls of the IKE daemons while the node is idle. */
-    private static final int IDLE_POLL_TICKS = 3;
+    /** The time between two reads of the path routes when no change has been reported. */
+    private static final long ROUTE_RESYNC_MILLIS = 30_000;
 
     /**
      * The number of packets per second to one peer above which pods are assumed to be sending
@@ -141,18 +136,17 @@ public final class PathController implements AutoCloseable {
     private @Nullable SortedSet<String> appliedRoutes;
     private final Map<Daemon, SaListDebouncer> debouncers = new EnumMap<>(Daemon.class);
     private final Set<Daemon> unavailable = EnumSet.noneOf(Daemon.class);
-    private int ticks;
+    private long routesCheckedAt;
 
-    /** The tick at which the daemon for direct tunnels was last polled. */
-    private int lastPollTick;
+    /** The time at which the daemon for direct tunnels was last polled. */
+    private long polledAt;
 
     private boolean podsActive;
 
-    /** Whether the reconciliation for the current tick can be skipped. */
-    private boolean skipNext;
-
+    /** Whether the next tick must come at the normal interval. */
     private boolean forceNext;
     private boolean settled;
+    private boolean allUp;
 
     /**
      * Creates a controller that has no plan yet.
@@ -268,25 +262,17 @@ public final class PathController implements AutoCloseable {
         forceNext = true;
     }
 
-    /** Advances the controller's timers. Must be called once per second. */
+    /** Advances the controller's timers. Must be called once per second unless {@link #isIdle}. */
     public void tick() {
-        if (++ticks % ROUTE_RESYNC_TICKS == 0) {
+        if (millis.getAsLong() - routesCheckedAt >= ROUTE_RESYNC_MILLIS) {
+            routesCheckedAt = millis.getAsLong();
             recheck();
         }
-        skipNext = ticks % IDLE_POLL_TICKS != 0 && !forceNext && isIdle();
         probes.tick();
     }
 
-    /**
-     * Reads the IKE SAs and routes and applies the necessary changes. While the node is idle, the
-     * calls for some ticks are skipped.
-     */
+    /** Reads the IKE SAs and routes and applies the necessary changes. */
     public void reconcile() throws IOException {
-        boolean skip = skipNext && routes != null;
-        skipNext = false;
-        if (skip) {
-            return;
-        }
         forceNext = false;
         clusterPathChanged = false;
         var current = Objects.requireNonNull(plan, "cannot reconcile paths before a plan is set");
@@ -295,6 +281,9 @@ public final class PathController implements AutoCloseable {
             var observed = observe().matchedTo(all);
             var decision = logic.step(all, observed, millis.getAsLong());
             paths = logic.paths();
+            allUp =
+                    !paths.isEmpty()
+                            && paths.values().stream().allMatch(path -> path.state() == State.UP);
             current.clusterPaths().edges().values().forEach(edge -> paths.remove(edge.name()));
             settled = decision.settled();
             probes.applyDecision(decision, all);
@@ -397,17 +386,18 @@ public final class PathController implements AutoCloseable {
 
     /**
      * Returns whether the node is idle: all paths are up, pods send no traffic, and no prober runs
-     * at the fast rate. Polls can then be skipped, because the daemon reports deleted tunnels by
+     * at the fast rate. Polls can then be rarer, because the daemon reports deleted tunnels by
      * itself and each poll costs a millisecond of CPU time in both processes.
      */
-    private boolean isIdle() {
+    public boolean isIdle() {
         return deps.direct() != null
+                && !forceNext
+                && routes != null
                 && settled
                 && probes.isIdle()
                 && unavailable.isEmpty()
                 && !podsActive
-                && !logic.paths().isEmpty()
-                && logic.paths().values().stream().allMatch(path -> path.state() == State.UP);
+                && allUp;
     }
 
     private ObservedPaths observe() throws IOException {
@@ -416,9 +406,10 @@ public final class PathController implements AutoCloseable {
         var before = debouncers.getOrDefault(Daemon.DIRECT, new SaListDebouncer()).debounced();
         var relay = listSas(Daemon.RELAY, deps.relay());
         var direct = listSas(Daemon.DIRECT, deps.direct());
-        long threshold = (long) POD_TRAFFIC_THRESHOLD * Math.max(1, ticks - lastPollTick);
+        long now = millis.getAsLong();
+        long threshold = POD_TRAFFIC_THRESHOLD * Math.max(1, (now - polledAt) / 1_000);
         podsActive = direct.stream().anyMatch(each -> packetsOut(each, before) > threshold);
-        lastPollTick = ticks;
+        polledAt = now;
         return new ObservedPaths(relay, direct, installed);
     }
 

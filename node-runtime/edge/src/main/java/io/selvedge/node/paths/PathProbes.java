@@ -53,6 +53,8 @@ final class PathProbes implements AutoCloseable {
     private SortedSet<IpAddress> unresponsive = new TreeSet<>();
     private SortedSet<IpAddress> probedPeers = new TreeSet<>();
     private int repliesThisTick;
+    private long tickedAt;
+    private boolean wasFast;
 
     PathProbes(
             PathController.Dependencies deps,
@@ -81,8 +83,10 @@ final class PathProbes implements AutoCloseable {
         }
     }
 
-    /** Sends the next round of IKE probes. Must be called once per second. */
+    /** Sends the next round of IKE probes. Must be called once per second unless idle. */
     void tick() {
+        wasFast = isFast();
+        tickedAt = millis.getAsLong();
         repliesThisTick = 0;
         ikeProbeTargets.forEach(this::sendIkeProbes);
     }
@@ -93,9 +97,13 @@ final class PathProbes implements AutoCloseable {
 
     /** Returns whether no peer is suspect and no prober runs at the fast rate. */
     boolean isIdle() {
-        return unresponsive.isEmpty()
-                && ikeProbeTargets.isEmpty()
-                && repliesThisTick <= logic.paths().size();
+        return unresponsive.isEmpty() && ikeProbeTargets.isEmpty() && !wasFast && !isFast();
+    }
+
+    /** Returns whether more than one reply per path and second has arrived since the last tick. */
+    private boolean isFast() {
+        long seconds = Math.max(1, Math.ceilDiv(millis.getAsLong() - tickedAt, 1_000));
+        return repliesThisTick > 0 && repliesThisTick > seconds * logic.paths().size();
     }
 
     @Override

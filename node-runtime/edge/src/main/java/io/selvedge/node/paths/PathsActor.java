@@ -15,6 +15,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.timer.AdaptiveTicker;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
@@ -26,8 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the {@link PathController}. Triggers a reconciliation on every IKE daemon event, on every
- * probe reply that may change a path, and once per second. The actor has its own thread and its own
- * IPsec backend.
+ * probe reply that may change a path, and once per second, or less often while the node is idle.
+ * The actor has its own thread and its own IPsec backend.
  */
 public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     private static final Logger LOG = LoggerFactory.getLogger(PathsActor.class);
@@ -68,6 +69,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     private record Tick() implements Command {}
 
     private final ActorRef<Command> self;
+    private final AdaptiveTicker<Command> ticker;
     private final PathController controller;
     private final StatusRegistry statusRegistry;
     private final BooleanSupplier busy;
@@ -90,7 +92,9 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
         this.statusRegistry = statusRegistry;
         this.busy = busy;
         this.connector = deps.direct() == null;
-        timers.startTimerWithFixedDelay(new Tick(), TICK);
+        ticker =
+                new AdaptiveTicker<>(
+                        context, timers, new Tick(), TICK, AdaptiveTicker.IDLE_INTERVAL);
         self = context.getSelf();
         controller =
                 new PathController(
@@ -153,7 +157,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
                 && !controller.isComparing()
                 && busy.getAsBoolean()) {
             controller.forceNextReconcile();
-            return this;
+            return wakeUnlessIdle();
         }
         return reconcile();
     }
@@ -165,6 +169,13 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
                 pending.set(false); // A pending request may have been postponed to the next tick.
             }
             requestReconcile();
+        }
+        return wakeUnlessIdle();
+    }
+
+    private Behavior<Command> wakeUnlessIdle() {
+        if (!controller.isIdle()) {
+            ticker.wake();
         }
         return this;
     }
@@ -186,21 +197,28 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
 
     private Behavior<Command> onPodsProbed(PodsProbed probe) {
         controller.podsProbed(probe.connector(), probe.answered());
-        return this;
+        return wakeUnlessIdle();
     }
 
     private Behavior<Command> onTick() {
         controller.tick();
         statusRegistry.heartbeats().beat("paths");
-        return reconcile();
+        reconcileIfDue();
+        ticker.endTick(controller.isIdle());
+        return this;
     }
 
     private Behavior<Command> reconcile() {
+        reconcileIfDue();
+        return wakeUnlessIdle();
+    }
+
+    private void reconcileIfDue() {
         pending.set(false);
         long startedAt = MonotonicClock.nowMillis();
         if (controller.plan() == null
                 || !(throttle.isDue(startedAt) || controller.hasClusterPathChanged())) {
-            return this;
+            return;
         }
         boolean succeeded = true;
         try {
@@ -218,7 +236,6 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
         statusRegistry.publish(
                 new StatusRegistry.Paths(paths, succeeded && established == paths.size()));
         statusRegistry.publish(new StatusRegistry.Clusters(controller.clusterPaths()));
-        return this;
     }
 
     private Behavior<Command> stop() {

@@ -6,40 +6,30 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.time.Duration;
 import java.util.List;
 
 /**
  * Notifies a listener when a file or directory is modified, created or deleted. It uses polling,
  * which also works for directories that do not exist yet or are replaced.
  */
-public final class FileWatch implements AutoCloseable {
-    private final Thread thread;
+public final class FileWatch {
+    private final List<Path> paths;
+    private final Runnable listener;
+    private List<Object> known;
 
-    /**
-     * Starts polling the paths. The listener runs on the polling thread, at most once per interval.
-     */
-    public FileWatch(List<Path> paths, Duration interval, Runnable listener) {
-        var first = stamps(paths);
-        thread =
-                Thread.ofVirtual()
-                        .name("file-watch")
-                        .start(() -> watch(paths, first, interval, listener));
+    /** Records the current state of the paths. */
+    public FileWatch(List<Path> paths, Runnable listener) {
+        this.paths = List.copyOf(paths);
+        this.listener = listener;
+        this.known = stamps(paths);
     }
 
-    private static void watch(
-            List<Path> paths, List<Object> first, Duration interval, Runnable listener) {
-        try {
-            for (var known = first; ; ) {
-                Thread.sleep(interval);
-                var now = stamps(paths);
-                if (!now.equals(known)) {
-                    known = now;
-                    listener.run();
-                }
-            }
-        } catch (InterruptedException closed) {
-            Thread.currentThread().interrupt();
+    /** Runs the listener if a path has changed since the last call. Not thread-safe. */
+    public void check() {
+        var now = stamps(paths);
+        if (!now.equals(known)) {
+            known = now;
+            listener.run();
         }
     }
 
@@ -54,10 +44,5 @@ public final class FileWatch implements AutoCloseable {
         } catch (IOException none) {
             return List.of();
         }
-    }
-
-    @Override
-    public void close() {
-        thread.interrupt();
     }
 }

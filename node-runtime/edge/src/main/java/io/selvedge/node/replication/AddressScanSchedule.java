@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.replication;
 
+import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
@@ -9,12 +10,15 @@ import java.util.function.LongSupplier;
  * periodically in case a notification was missed. Not thread-safe.
  */
 public final class AddressScanSchedule {
-    /** The maximum number of consecutive calls of {@link #isDue} that return false. */
-    static final int MAX_SKIPS = 29;
+    /** The interval between two scans without a notification. */
+    public static final Duration INTERVAL = Duration.ofSeconds(30);
+
+    /** The time by which a call may precede the end of the interval, because timers are inexact. */
+    private static final long TOLERANCE_MILLIS = 1_000;
 
     private final LongSupplier changes;
     private long lastCount = Long.MIN_VALUE;
-    private int skipped;
+    private long scannedAt;
 
     /**
      * Creates a schedule whose first scan is due immediately.
@@ -27,18 +31,23 @@ public final class AddressScanSchedule {
     }
 
     /**
-     * Returns whether a scan is due, in which case the caller must scan. Expected to be called once
-     * per second.
+     * Returns whether a scan is due, in which case the caller must scan.
+     *
+     * @param millis the time in milliseconds on a monotonic clock
      */
-    public boolean isDue() {
-        long now = changes.getAsLong();
-        if (now == lastCount && skipped < MAX_SKIPS) {
-            skipped++;
+    public boolean isDue(long millis) {
+        long count = changes.getAsLong();
+        if (count == lastCount && millis - scannedAt < INTERVAL.toMillis() - TOLERANCE_MILLIS) {
             return false;
         }
-        lastCount = now;
-        skipped = 0;
+        lastCount = count;
+        scannedAt = millis;
         return true;
+    }
+
+    /** Returns whether the last scan succeeded and no change has been reported since. */
+    public boolean isUpToDate() {
+        return lastCount == changes.getAsLong();
     }
 
     /** Records that the last scan failed, so that the next scan is due immediately. */

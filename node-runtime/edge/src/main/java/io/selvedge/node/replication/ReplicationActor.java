@@ -26,6 +26,7 @@ import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.store.SequenceFile;
+import io.selvedge.node.timer.AdaptiveTicker;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
 import io.selvedge.replication.gossip.GossipSettings;
@@ -67,6 +68,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Command> {
     private static final Duration UNDERLAY_POLL = Duration.ofSeconds(1);
+
+    /** The interval at which an idle node runs two gossip ticks together. */
+    private static final Duration IDLE_TICK = Duration.ofMillis(1_600);
 
     /** The number of gossip ticks between two status updates. */
     private static final int STATUS_EVERY = 2;
@@ -149,6 +153,8 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     private record ScanUnderlay() implements Command {}
 
     private final TimerScheduler<Command> timers;
+    private final AdaptiveTicker<Command> gossipTicker;
+    private final AdaptiveTicker<Command> scanTicker;
     private final ViewDebouncer debouncer = new ViewDebouncer();
     private final NodeSettings settings;
     private final Subject self;
@@ -225,8 +231,22 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                         new RecordVerifier(),
                         GossipSettings.DEFAULT);
         replica.restorePolicySnapshot(policySnapshot.load().records());
-        timers.startTimerWithFixedDelay(new GossipTick(), GossipSettings.DEFAULT.tick());
-        timers.startTimerWithFixedDelay(new ScanUnderlay(), Duration.ZERO, UNDERLAY_POLL);
+        gossipTicker =
+                new AdaptiveTicker<>(
+                        context,
+                        timers,
+                        new GossipTick(),
+                        GossipSettings.DEFAULT.tick(),
+                        IDLE_TICK);
+        scanTicker =
+                new AdaptiveTicker<>(
+                        context,
+                        timers,
+                        new ScanUnderlay(),
+                        UNDERLAY_POLL,
+                        AddressScanSchedule.INTERVAL);
+        statusRegistry.onChange(scanTicker::wake);
+        actor.tell(new ScanUnderlay());
         try {
             core.accept(
                     new NodeInput.HostNetworkChanged(
@@ -447,18 +467,27 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
         if (overrun > 0) {
             handle(new ReplicaInput.QueueOverflowed(overrun));
         }
-        handle(new ReplicaInput.Tick());
-        statusRegistry.heartbeats().beat("fabric");
-        if (++ticks % STATUS_EVERY == 0) {
-            publishStatus();
+        for (int due = gossipTicker.isSlow() ? 2 : 1; due > 0; due--) {
+            handle(new ReplicaInput.Tick());
+            if (++ticks % STATUS_EVERY == 0) {
+                publishStatus();
+            }
         }
+        statusRegistry.heartbeats().beat("fabric");
+        // Gossip between clusters has its own schedule.
+        gossipTicker.endTick(replica.isIdle() && controlSocket == null);
         return this;
     }
 
     private Behavior<Command> onUnderlay() throws IOException {
-        if (!scans.isDue()) {
-            return this;
+        if (scans.isDue(MonotonicClock.nowMillis())) {
+            scanUnderlay();
         }
+        scanTicker.endTick(scans.isUpToDate());
+        return this;
+    }
+
+    private void scanUnderlay() throws IOException {
         lan.refresh();
         List<IpAddress> addresses;
         try {
@@ -469,9 +498,9 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
             LOG.atDebug()
                     .setCause(unreadable)
                     .log("failed to read the underlay addresses; will retry");
-            return this;
+            return;
         }
-        return handle(new ReplicaInput.UnderlayChanged(addresses));
+        handle(new ReplicaInput.UnderlayChanged(addresses));
     }
 
     private Behavior<Command> handle(ReplicaInput input) throws IOException {
@@ -482,6 +511,9 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
             replica.evictBodies();
             file.compactIfNeeded();
             policySnapshot.compactIfNeeded();
+            if (!replica.isIdle() || input instanceof ReplicaInput.LocalRecordChanged) {
+                gossipTicker.wake();
+            }
         } catch (IOException full) {
             statusRegistry
                     .faults()

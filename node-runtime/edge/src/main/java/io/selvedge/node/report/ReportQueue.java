@@ -16,6 +16,7 @@ public final class ReportQueue {
     private List<Report> waiting = new ArrayList<>();
     private long dropped;
     private long shed;
+    private volatile Runnable listener = () -> {};
 
     /**
      * The reports that were drained from the queue.
@@ -36,7 +37,17 @@ public final class ReportQueue {
         this.capacity = capacity;
     }
 
-    public synchronized void offer(Report report) {
+    /** Sets the listener that runs after each offered report, on the thread that offers it. */
+    void onOffer(Runnable newListener) {
+        listener = newListener;
+    }
+
+    public void offer(Report report) {
+        add(report);
+        listener.run();
+    }
+
+    private synchronized void add(Report report) {
         int limit = report.weight() == Report.Weight.DECISION ? capacity : capacity / 2;
         if (waiting.size() < limit) {
             waiting.add(report);

@@ -19,6 +19,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.timer.AdaptiveTicker;
 import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.trust.View;
@@ -46,7 +47,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     /** The interval at which queued reports are written to disk as a batch. */
     private static final Duration TICK = Duration.ofMillis(500);
 
-    private static final int REJECTIONS_EVERY = 20;
+    private static final long REJECTIONS_INTERVAL_MILLIS = 10_000;
 
     /**
      * The number of queued reports at or below which the outbox certainly has free space, even if
@@ -107,6 +108,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
             long nonce) {}
 
     private final Dependencies deps;
+    private final AdaptiveTicker<Command> ticker;
     private final OutboxFile file;
     private final Outbox outbox;
     private final GatewaySelector gateways;
@@ -117,7 +119,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     // read it
     private volatile @Nullable View view; // volatile because the transport's threads also read it
     private @Nullable String failure;
-    private int ticks;
+    private long rejectionsTakenAt = MonotonicClock.nowMillis();
     private int diskRetryTicks;
     private long droppedBefore;
     private boolean acknowledged;
@@ -155,7 +157,10 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
             // restarted.
         }
         deps.statusRegistry().registerQueue("intake", deps.queue()::backlog);
-        timers.startTimerWithFixedDelay(new Tick(), TICK);
+        ticker =
+                new AdaptiveTicker<>(
+                        context, timers, new Tick(), TICK, AdaptiveTicker.IDLE_INTERVAL);
+        deps.queue().onOffer(ticker::wake);
     }
 
     /** Creates the actor's behavior, which locks the disk and resumes from the stored outbox. */
@@ -186,7 +191,8 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     }
 
     private Behavior<Command> onTick() {
-        if (++ticks % REJECTIONS_EVERY == 0) {
+        if (MonotonicClock.nowMillis() - rejectionsTakenAt >= REJECTIONS_INTERVAL_MILLIS) {
+            rejectionsTakenAt = MonotonicClock.nowMillis();
             deps.rejections().take().forEach(deps.queue()::offer);
         }
         var taken = deps.queue().drain();
@@ -200,7 +206,14 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         publishStatus();
         compareClocks();
         deps.statusRegistry().heartbeats().beat("reports");
+        ticker.endTick(isIdle());
         return this;
+    }
+
+    /** Returns whether there is nothing to write or to send. */
+    private boolean isIdle() {
+        var status = outbox.status();
+        return status.depth() == 0 && status.epoch() != 0 && failure == null;
     }
 
     private Behavior<Command> onAnswer(GatewayReply answer) {
@@ -217,6 +230,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
             skewCheck.onCloudTime(answer.message().now(), MonotonicClock.nowMillis());
             write();
             send();
+            ticker.wake();
         }
         return this;
     }
@@ -297,7 +311,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     private void send() {
         var currentTransport = transport;
         var currentView = view;
-        if (currentTransport == null || currentView == null) {
+        if (currentTransport == null || currentView == null || isIdle()) {
             return;
         }
         var to = gateways.choose(currentView, outbox.consecutiveTimeouts());

@@ -31,6 +31,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -165,6 +166,7 @@ public final class StatusRegistry {
 
     private final FlightRecorder flightRecorder = new FlightRecorder(MonotonicClock::nowMillis);
     private final FloodDetector floodDetector = new FloodDetector(this::rateClassOf);
+    private final List<Runnable> changeListeners = new CopyOnWriteArrayList<>();
     private final ActiveFaults faults = new ActiveFaults();
     private final ActiveFaults warnings = new ActiveFaults();
     private final Heartbeats heartbeats = new Heartbeats(System::nanoTime);
@@ -292,7 +294,25 @@ public final class StatusRegistry {
     }
 
     public void publish(Throttled snapshot) {
+        boolean changed = !snapshot.equals(throttled);
         throttled = snapshot;
+        if (changed) {
+            notifyChange();
+        }
+    }
+
+    /**
+     * Registers a listener for the changes that idle components must react to: those of the paths,
+     * the faults, the throttled peers and the host's network. The listener runs on any thread and
+     * must return quickly.
+     */
+    public void onChange(Runnable listener) {
+        changeListeners.add(listener);
+    }
+
+    /** Runs the listeners of {@link #onChange}. */
+    public void notifyChange() {
+        changeListeners.forEach(Runnable::run);
     }
 
     public DnsServerState dnsState() {
@@ -414,6 +434,9 @@ public final class StatusRegistry {
         var hostState = host;
         if (latest != null && hostState.fullyApplied() && hostState.plan() == latest.plan()) {
             applyHistory.onApplied(latest.view(), latest.plan().self(), System.nanoTime());
+            if (changeLatencies.isPending() || applyHistory.isPending()) {
+                notifyChange(); // Their measurements end with the next health evaluation.
+            }
         }
     }
 
@@ -440,7 +463,11 @@ public final class StatusRegistry {
     }
 
     public void publish(Paths snapshot) {
+        boolean changed = !snapshot.equals(paths);
         paths = snapshot;
+        if (changed) {
+            notifyChange();
+        }
     }
 
     public Clusters clusters() {

@@ -12,6 +12,7 @@ import io.selvedge.node.replication.AddressScanSchedule;
 import io.selvedge.node.replication.UnderlayAddressReader;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.settings.UplinkSettings;
+import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.UplinkState;
 import io.selvedge.node.status.UplinkState.Status;
@@ -98,8 +99,8 @@ public final class UplinkController implements AutoCloseable {
     }
 
     /**
-     * Runs one round of uplink selection and returns the current choice. Must be called once per
-     * second, and once before the first plan is computed.
+     * Runs one round of uplink selection and returns the current choice. Must be called once
+     * before the first plan is computed, and then once per second unless {@link #isIdle}.
      */
     public synchronized UplinkChoice next() {
         refresh();
@@ -140,6 +141,22 @@ public final class UplinkController implements AutoCloseable {
         return choice;
     }
 
+    /**
+     * Returns whether the choice can change only with the host's addresses or routes. That is the
+     * case if there is nothing to meter, no other uplink to compare and no NAT64 prefix to discover.
+     */
+    synchronized boolean isIdle() {
+        return !isManaged()
+                && present.size() < 2
+                && present.stream().noneMatch(each -> each.address().isV6())
+                && scanSchedule.isUpToDate();
+    }
+
+    /** Registers a listener that runs, on any thread, when {@link #isIdle} may have changed. */
+    void onChange(Runnable listener) {
+        statusRegistry.onChange(listener);
+    }
+
     private List<IpAddress> exhaustedAddresses() {
         var exhausted = present.stream().filter(each -> isExhausted(each.device())).toList();
         exhaustedRounds.keySet().retainAll(exhausted);
@@ -161,7 +178,7 @@ public final class UplinkController implements AutoCloseable {
 
     private void refresh() {
         try {
-            if (scanSchedule.isDue()) {
+            if (scanSchedule.isDue(MonotonicClock.nowMillis())) {
                 var all = host.uplinks();
                 localNetwork = all.size() > 1 ? host.prefixes() : HostNetwork.UNKNOWN;
                 present =

@@ -6,14 +6,16 @@ import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
 import akka.actor.typed.javadsl.Behaviors;
 import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.replication.AddressScanSchedule;
+import io.selvedge.node.timer.AdaptiveTicker;
 import io.selvedge.plan.UplinkChoice;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the {@link UplinkController} once per second, and notifies the node's core logic when the
- * selected uplink changes.
+ * Runs the {@link UplinkController} once per second, or less often while it is idle, and notifies
+ * the node's core logic when the selected uplink changes.
  */
 public final class UplinksActor {
     private static final Duration ROUND_INTERVAL = Duration.ofSeconds(1);
@@ -24,24 +26,34 @@ public final class UplinksActor {
     private UplinksActor() {}
 
     public static Behavior<Tick> create(UplinkController controller, Consumer<NodeInput> core) {
-        return Behaviors.withTimers(timers -> {
-            timers.startTimerWithFixedDelay(new Tick(), ROUND_INTERVAL);
-            return running(null, controller, core);
-        });
+        return Behaviors.setup(context ->
+                Behaviors.withTimers(timers -> {
+                    var ticker =
+                            new AdaptiveTicker<>(
+                                    context,
+                                    timers,
+                                    new Tick(),
+                                    ROUND_INTERVAL,
+                                    AddressScanSchedule.INTERVAL);
+                    controller.onChange(ticker::wake);
+                    return running(null, ticker, controller, core);
+                }));
     }
 
     private static Behavior<Tick> running(
             @Nullable UplinkChoice lastChoice,
+            AdaptiveTicker<Tick> ticker,
             UplinkController controller,
             Consumer<NodeInput> core) {
         return Behaviors.receive(Tick.class)
                 .onAnyMessage(_ -> {
                     var choice = controller.next();
+                    ticker.endTick(controller.isIdle());
                     if (choice.equals(lastChoice)) {
                         return Behaviors.same();
                     }
                     core.accept(new NodeInput.UplinkChanged(choice));
-                    return running(choice, controller, core);
+                    return running(choice, ticker, controller, core);
                 })
                 .onSignal(
                         PostStop.class,

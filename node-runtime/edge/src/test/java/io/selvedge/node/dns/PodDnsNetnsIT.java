@@ -198,7 +198,7 @@ ip address del 169.254.25.10/32 dev lo                                          
     void repairsRulesAndReportsFaultUntilQueriesAreAnswered() {
         var faults = new ActiveFaults();
         node.exec("iptables -P INPUT DROP");
-        try (var monitor = new PodDnsMonitor(node.commands(), probePod, faults)) {
+        try (var monitor = new PodDnsMonitor(node.commands(), probePod, faults, () -> 0)) {
             monitor.setListening(true);
             monitor.update(PATH);
             assertThat(monitor.check()).startsWith("pods get no answer");

@@ -13,13 +13,16 @@ class AddressScanScheduleTest {
 
     @Test
     void isDueInitiallyAndAfterChangesAndFailures() {
-        assertThat(schedule.isDue()).isTrue();
-        assertThat(schedule.isDue()).isFalse();
+        assertThat(schedule.isDue(0)).isTrue();
+        assertThat(schedule.isDue(0)).isFalse();
         changes.incrementAndGet();
-        assertThat(schedule.isDue()).isTrue();
-        assertThat(schedule.isDue()).isFalse();
+        assertThat(schedule.isDue(0)).isTrue();
+        assertThat(schedule.isDue(0)).isFalse();
+        assertThat(schedule.isUpToDate()).isTrue();
+
         schedule.failed();
-        assertThat(schedule.isDue()).isTrue();
+        assertThat(schedule.isUpToDate()).isFalse();
+        assertThat(schedule.isDue(0)).isTrue();
     }
 
     /**
@@ -28,11 +31,10 @@ class AddressScanScheduleTest {
      */
     @Test
     void isDuePeriodicallyWithoutChanges() {
-        schedule.isDue();
-        for (int i = 0; i < AddressScanSchedule.MAX_SKIPS; i++) {
-            assertThat(schedule.isDue()).isFalse();
-        }
-        assertThat(schedule.isDue()).isTrue();
-        assertThat(schedule.isDue()).isFalse();
+        schedule.isDue(0);
+        assertThat(schedule.isDue(28_000)).isFalse();
+
+        assertThat(schedule.isDue(30_000)).isTrue();
+        assertThat(schedule.isDue(30_000)).isFalse();
     }
 }

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.timer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.ManualTime;
+import akka.actor.testkit.typed.javadsl.TestProbe;
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.javadsl.Behaviors;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class AdaptiveTickerTest {
+    private static final String TICK = "tick";
+    private static final String SYNC = "sync";
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    private final ActorTestKit kit = ActorTestKit.create(ManualTime.config());
+    private final TestProbe<String> synced = kit.createTestProbe();
+    private final CompletableFuture<AdaptiveTicker<String>> ticker = new CompletableFuture<>();
+    private final AtomicBoolean idle = new AtomicBoolean();
+    private final AtomicInteger ticks = new AtomicInteger();
+    private final ActorRef<String> actor =
+            kit.spawn(
+                    Behaviors.setup(context ->
+                            Behaviors.<String>withTimers(timers -> {
+                                ticker.complete(
+                                        new AdaptiveTicker<>(
+                                                context,
+                                                timers,
+                                                TICK,
+                                                Duration.ofSeconds(1),
+                                                Duration.ofSeconds(10)));
+                                return Behaviors.receiveMessage(message -> {
+                                    receive(message);
+                                    return Behaviors.same();
+                                });
+                            })));
+
+    private void receive(String message) {
+        if (message.equals(TICK)) {
+            ticks.incrementAndGet();
+            ticker.join().endTick(idle.get());
+        } else {
+            synced.ref().tell(message);
+        }
+    }
+
+    @AfterEach
+    void shutDown() {
+        kit.shutdownTestKit();
+    }
+
+    @Test
+    void ticksAtLongerIntervalOnlyWhileIdle() {
+        assertThat(ticksIn(20)).isEqualTo(20);
+
+        idle.set(true);
+        assertThat(ticksIn(AdaptiveTicker.IDLE_AFTER_TICKS))
+                .isEqualTo(AdaptiveTicker.IDLE_AFTER_TICKS);
+        assertThat(ticksIn(30)).isEqualTo(3);
+
+        idle.set(false);
+        ticksIn(10);
+        assertThat(ticksIn(20)).isEqualTo(20);
+    }
+
+    @Test
+    void sendsOneTickForBurstOfEventsAndRestoresNormalInterval() {
+        idle.set(true);
+        ticksIn(AdaptiveTicker.IDLE_AFTER_TICKS);
+        ticks.set(0);
+
+        for (int i = 0; i < 100; i++) {
+            ticker.join().wake();
+        }
+        advance(AdaptiveTicker.WAKE_DELAY);
+
+        // The first idle tick is aligned to the real clock, and can fall into the delay.
+        assertThat(ticks.get()).isBetween(1, 2);
+        assertThat(ticksIn(3)).isEqualTo(3);
+    }
+
+    @Test
+    void staysAtNormalIntervalIfEventArrivesBeforeLastIdleTick() {
+        idle.set(true);
+        ticksIn(AdaptiveTicker.IDLE_AFTER_TICKS - 1);
+
+        ticker.join().wake();
+
+        assertThat(ticksIn(4)).isEqualTo(4);
+    }
+
+    private int ticksIn(int seconds) {
+        ticks.set(0);
+        for (int i = 0; i < seconds; i++) {
+            advance(Duration.ofSeconds(1));
+        }
+        return ticks.get();
+    }
+
+    private void advance(Duration duration) {
+        ticker.join();
+        ManualTime.get(kit.system()).timePasses(duration);
+        actor.tell(SYNC);
+        synced.expectMessage(TIMEOUT, SYNC);
+    }
+}
