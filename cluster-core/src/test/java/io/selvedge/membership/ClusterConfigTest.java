@@ -25,6 +25,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -54,6 +55,30 @@ class ClusterConfigTest {
             assertThat(config.getString("akka.cluster.multi-data-center.self-data-center"))
                     .isEqualTo("plant-a");
             assertThat(config.getStringList("akka.cluster.roles")).containsExactly("edge");
+        }
+    }
+
+    @Test
+    void idleEdgeRunsLessThanOneAkkaTimerEveryTwoSeconds() throws Exception {
+        try (var nodes = new TestNodes(directory)) {
+            var akka =
+                    ClusterConfig.render(nodes.edge(EDGE1, "plant-a"), ClusterComponent.NONE)
+                            .getConfig("akka");
+
+            double perSecond =
+                    Stream.of(
+                                    "cluster.gossip-interval",
+                                    "cluster.leader-actions-interval",
+                                    "cluster.unreachable-nodes-reaper-interval",
+                                    "cluster.failure-detector.heartbeat-interval",
+                                    "remote.watch-failure-detector.heartbeat-interval",
+                                    "remote.watch-failure-detector.unreachable-nodes-reaper-interval")
+                            .mapToDouble(key -> 1_000.0 / akka.getDuration(key).toMillis())
+                            .sum();
+
+            assertThat(perSecond).isLessThan(0.5);
+            assertThat(akka.getString("scheduler.implementation"))
+                    .isEqualTo(DeadlineScheduler.class.getName());
         }
     }
 

@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
+import akka.cluster.InternalClusterAction;
+import akka.dispatch.Envelope;
 import com.typesafe.config.ConfigFactory;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -17,6 +19,18 @@ import org.junit.jupiter.api.Test;
 class MailboxMonitorTest {
     private final List<String> overflowed = new CopyOnWriteArrayList<>();
     private final MailboxMonitor mailboxes = new MailboxMonitor(overflowed::add);
+
+    @Test
+    void skipsOnlyExtraGossipRoundsOnRequest() {
+        var extra = new Envelope(InternalClusterAction.GossipSpeedupTick$.MODULE$, null);
+        var regular = new Envelope(InternalClusterAction.GossipTick$.MODULE$, null);
+        assertThat(mailboxes.isRateLimited(extra)).isFalse();
+
+        mailboxes.skipExtraGossip(true);
+
+        assertThat(mailboxes.isRateLimited(extra)).isTrue();
+        assertThat(mailboxes.isRateLimited(regular)).isFalse();
+    }
 
     @Test
     void countsDroppedMessagesAndReportsOverflowOnce() throws InterruptedException {

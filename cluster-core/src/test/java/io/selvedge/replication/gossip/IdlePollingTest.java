@@ -27,8 +27,10 @@ class IdlePollingTest {
         var _ = polledIn(GossipNeighbours.IDLE_AFTER_TICKS);
 
         assertThat(polledIn(TICKS)).hasSize(TICKS / 2 / GossipNeighbours.IDLE_POLL_FACTOR);
+        assertThat(node.gossip.isIdle()).isTrue();
 
         node.push(TestGossip.peer(1), TestGossip.record(1, 1));
+        assertThat(node.gossip.isIdle()).isFalse();
         assertThat(polledIn(TICKS)).hasSizeGreaterThanOrEqualTo(TICKS / 2);
     }
 

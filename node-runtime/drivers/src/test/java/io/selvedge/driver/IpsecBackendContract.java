@@ -423,7 +423,7 @@ public abstract class IpsecBackendContract {
         assertThat(diff(backend, key, connections).isEmpty()).isTrue();
     }
 
-    private static SortedMap<String, PlannedResource<IpsecResource>> desired(
+    protected static SortedMap<String, PlannedResource<IpsecResource>> desired(
             IkeKey key, Connection... connections) {
         var desired = new TreeMap<String, PlannedResource<IpsecResource>>();
         desired.put(new OwnKey(key).key(), planned(new OwnKey(key)));

@@ -11,6 +11,7 @@ import io.selvedge.driver.ipsec.ConnectorIpsecBackend;
 import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.driver.ipsec.IkeWorkerClient;
 import io.selvedge.driver.ipsec.LocalIkeKeyPair;
+import io.selvedge.driver.ipsec.OnDemandCharon;
 import io.selvedge.node.reconcile.ReconcileStage;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
@@ -30,10 +31,11 @@ import org.jspecify.annotations.Nullable;
  * <p>A connector has a main daemon, plus worker daemons if the Fabric configures them. Every other
  * node has two daemons: one for the tunnels to connectors (the relay) and one for direct tunnels.
  * Each of the two has its own tunnel interface, so the path to a peer is selected by a route.
+ * The second daemon starts only when the node has a direct tunnel to establish.
  */
 record IkeDaemons(
         CharonDaemon relay,
-        @Nullable CharonDaemon direct,
+        @Nullable OnDemandCharon direct,
         SequencedMap<IkeWorkerDaemon, CharonDaemon> workers,
         LocalIkeKeyPair key) {
     /**
@@ -73,13 +75,13 @@ record IkeDaemons(
         }
         var first = CharonSettings.relay(settings.dataDir(), settings.charon());
         var relay = new CharonDaemon(first, esp, null, onRepair);
-        var direct = CharonSettings.direct(settings.dataDir(), settings.charon());
-        return new IkeDaemons(
-                relay, new CharonDaemon(direct, esp, relay, onRepair), new LinkedHashMap<>(), key);
+        var second = CharonSettings.direct(settings.dataDir(), settings.charon());
+        var direct = new OnDemandCharon(new CharonDaemon(second, esp, relay, onRepair), key);
+        return new IkeDaemons(relay, direct, new LinkedHashMap<>(), key);
     }
 
     void watch(KernelMonitor kernel) {
-        var all = new ArrayList<>(direct == null ? workers.values() : List.of(direct));
+        var all = new ArrayList<>(direct == null ? workers.values() : List.of(direct.daemon()));
         all.add(relay);
         for (var daemon : all) {
             kernel.onRouteLoss(daemon.routing().table(), daemon.routing()::requestCheck);
@@ -131,6 +133,6 @@ record IkeDaemons(
      * connector, which has no such daemon.
      */
     @Nullable IpsecBackend directBackend() {
-        return direct == null ? null : new CharonIpsec(direct, List.of(key));
+        return direct == null ? null : direct.newClient();
     }
 }

@@ -132,10 +132,13 @@ record NodeWiring(
         var relay = daemons.relayBackend();
         stages.add(ReconcileStage.dependent("ipsec", relay, Plan::relay));
         relay.onReconnect(suspectDrift);
-        var direct = daemons.directBackend();
+        var direct = daemons.direct();
         if (direct != null) {
-            stages.add(ReconcileStage.dependent("ipsec-direct", direct, Plan::direct));
-            direct.onReconnect(suspectDrift);
+            var client = direct.newClient();
+            stages.add(
+                    ReconcileStage.dependent(
+                            "ipsec-direct", client, plan -> direct.required(plan.direct())));
+            client.onReconnect(suspectDrift);
         }
         return ReconcileActor.create(
                 new Reconciler(

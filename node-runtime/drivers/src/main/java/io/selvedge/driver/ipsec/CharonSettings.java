@@ -196,7 +196,7 @@ public record CharonSettings(
         charon {
           load_modular = no
           # Prefer aesni: openssl looks up the cipher for each packet. It is the fallback on ARM.
-          load = random nonce aesni openssl pem pkcs1 pkcs8 pubkey x509 revocation constraints kdf drbg \
+          load = random nonce aesni openssl pem pkcs1 pkcs8 pubkey kdf drbg \
         %skernel-netlink socket-default vici counters
           install_virtual_ip = no
           port = %d
@@ -227,6 +227,9 @@ public record CharonSettings(
           # Off on connectors, which would otherwise read all routes for each SA on every route change.
           process_route = %s
           plugins {
+            openssl {
+              load_legacy = no
+            }
             vici {
               socket = unix://%s
             }

@@ -13,6 +13,7 @@ import io.selvedge.jvici.ViciMessage;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSas;
+import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource.Selectors;
 import io.selvedge.testkit.FixtureResetExtension;
 import java.io.IOException;
@@ -85,6 +86,27 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
         rightCharon.ensureRunning();
         left = new CharonIpsec(leftCharon, List.of(LEFT_KEY));
         right = new CharonIpsec(rightCharon, List.of(RIGHT_KEY));
+    }
+
+    @Test
+    void startsOnDemandDaemonOnlyForConnectionAndAdoptsItLater() throws IOException {
+        leftCharon.stop();
+        var onDemand = new OnDemandCharon(leftCharon, LEFT_KEY);
+        var client = onDemand.newClient();
+        var keyOnly = desired(LEFT_KEY.publicKey());
+        var planned = desired(LEFT_KEY.publicKey(), leftToRight());
+
+        assertThat(onDemand.required(keyOnly)).isEmpty();
+        assertThat(client.observe()).isEmpty();
+        assertThat(client.listSas()).isEmpty();
+        assertThat(leftCharon.process()).isNull();
+
+        client.apply(HostResourceDiff.between(client.observe(), onDemand.required(planned)));
+        assertThat(client.observe()).isEqualTo(planned.keySet());
+
+        var restarted = new OnDemandCharon(leftCharon, LEFT_KEY);
+        assertThat(restarted.newClient().observe()).isEqualTo(planned.keySet());
+        assertThat(restarted.required(keyOnly)).isEqualTo(keyOnly);
     }
 
     private CharonDaemon charon(String name, CharonNamespace namespace) {

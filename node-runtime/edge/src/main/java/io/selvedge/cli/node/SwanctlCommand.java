@@ -64,7 +64,8 @@ final class SwanctlCommand implements Callable<Integer> {
             throw new CommandException(
                     ExitCode.UNREACHABLE,
                     ("the IKE daemon's socket %s does not exist: check that the node"
-                                    + " has been started; a connector has no --direct daemon, and has"
+                                    + " has been started; the --direct daemon starts with the first"
+                                    + " direct tunnel, and a connector has"
                                     + " workers only if the Fabric sets connectorWorkers")
                             .formatted(daemon.socket()));
         }

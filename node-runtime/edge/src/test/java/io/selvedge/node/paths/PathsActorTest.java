@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.ManualTime;
 import akka.actor.typed.ActorRef;
 import io.selvedge.driver.memory.MemoryDriver;
 import io.selvedge.driver.memory.MemoryIkeNetwork;
@@ -156,12 +157,47 @@ class PathsActorTest {
         establishDirectPath();
         kit.stop(actor);
         int before = routes.operations();
-        startNewActor();
+        startNewActor(kit);
         awaitPath(PathType.LAN);
         assertThat(routes.operations()).isEqualTo(before);
     }
 
-    private void startNewActor() {
+    @Test
+    void pollsRarelyWhileIdleAndResumesWhenProbesSpeedUp() {
+        establishDirectPath();
+        kit.stop(actor);
+        var manual = ActorTestKit.create(ManualTime.config());
+        try {
+            startNewActor(manual);
+            pollsIn(manual, 10);
+
+            assertThat(pollsIn(manual, 36)).isEqualTo(10);
+
+            for (int i = 0; i < 1_000; i++) {
+                deliverProbeReply(0, 0);
+            }
+            pollsIn(manual, 1);
+            assertThat(pollsIn(manual, 4)).isGreaterThanOrEqualTo(3);
+        } finally {
+            manual.shutdownTestKit();
+        }
+    }
+
+    /** Advances the actor's timers, and returns how often the actor has listed the SAs. */
+    private long pollsIn(ActorTestKit manual, int seconds) {
+        inputs.clear();
+        for (int i = 0; i < seconds; i++) {
+            ManualTime.get(manual.system()).timePasses(Duration.ofSeconds(1));
+            recheckedAddresses.clear();
+            actor.tell(new PathsActor.RecheckPath(SmallFabric.subject(2)));
+            await().atMost(TIMEOUT)
+                    .pollInterval(Duration.ofMillis(1))
+                    .until(() -> !recheckedAddresses.isEmpty());
+        }
+        return inputs.stream().filter(NodeInput.PathsObserved.class::isInstance).count();
+    }
+
+    private void startNewActor(ActorTestKit system) {
         var parts =
                 new PathController.Dependencies(
                         relay,
@@ -169,16 +205,19 @@ class PathsActorTest {
                         routes,
                         new DriverOperationCounter(),
                         statusRegistry.flightRecorder(),
-                        _ -> {},
-                        (_, _, _) -> new FakeProber(),
+                        inputs::add,
+                        (_, tos, listener) -> {
+                            probeListeners.put(tos, listener);
+                            return new FakeProber();
+                        },
                         (_, _, _) -> new FakeProber(),
                         _ -> (_, _, _) -> new FakeProber(),
                         _ -> new FakeIkeProber(),
                         _ -> _ -> {},
                         InstantSource.system());
         statusRegistry.publish(new StatusRegistry.Paths(new TreeMap<>(), false));
-        kit.spawn(PathsActor.create(parts, statusRegistry, busy::get))
-                .tell(new PathsActor.PlanApplied(plan));
+        actor = system.spawn(PathsActor.create(parts, statusRegistry, busy::get));
+        actor.tell(new PathsActor.PlanApplied(plan));
     }
 
     /**
