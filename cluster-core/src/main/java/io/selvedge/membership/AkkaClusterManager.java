@@ -309,16 +309,18 @@ public final class AkkaClusterManager implements AutoCloseable {
         return Behaviors.setup(context -> {
             if (!settings.isCloud()) {
                 RejoinNotifier.listen(context, sender -> onThread(() -> onRejoinRequest(sender)));
-                Behavior<MemberEvent> listener =
-                        Behaviors.receiveMessage(_ -> {
-                            onThread(this::onMemberEvent);
+                // Other members can send any message to this actor.
+                var listener =
+                        Behaviors.receiveMessage(message -> {
+                            if (message instanceof MemberEvent) {
+                                onThread(this::onMemberEvent);
+                            }
                             return Behaviors.same();
                         });
+                var members = context.spawn(listener, "members").<MemberEvent>narrow();
                 context.getSystem()
                         .eventStream()
-                        .tell(
-                                new EventStream.Subscribe<>(
-                                        MemberEvent.class, context.spawn(listener, "members")));
+                        .tell(new EventStream.Subscribe<>(MemberEvent.class, members));
             }
             component.spawn(context);
             return Behaviors.empty();
