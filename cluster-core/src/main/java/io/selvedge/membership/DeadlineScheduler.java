@@ -66,6 +66,7 @@ public final class DeadlineScheduler extends AbstractScheduler implements Closea
 
     /** Runs a task at a fixed rate. Only its first run is rounded to a tick. */
     @Override
+    @SuppressWarnings("deprecation") // scheduleAtFixedRate calls this abstract method
     public Cancellable schedule(
             FiniteDuration delay,
             FiniteDuration interval,

@@ -174,7 +174,7 @@ class PathsActorTest {
             assertThat(pollsIn(manual, 36)).isEqualTo(10);
 
             for (int i = 0; i < 1_000; i++) {
-                deliverProbeReply(0, 0);
+                deliverProbeReply(IpResource.PROBE_TOS, 2);
             }
             pollsIn(manual, 1);
             assertThat(pollsIn(manual, 4)).isGreaterThanOrEqualTo(3);
