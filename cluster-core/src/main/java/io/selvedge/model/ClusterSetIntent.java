@@ -7,6 +7,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The part of the desired state that concerns other clusters.
@@ -59,7 +60,7 @@ public record ClusterSetIntent(
         remoteCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(remoteCidrs));
         translationPool = Collections.unmodifiableSortedSet(new TreeSet<>(translationPool));
         clusters = Collections.unmodifiableSortedMap(new TreeMap<>(clusters));
-        communities = Collections.unmodifiableSortedMap(new TreeMap<>(communities));
+        communities = PersistentSortedMap.copyOf(communities);
         deletedNodes = Collections.unmodifiableSortedSet(new TreeSet<>(deletedNodes));
         records = Collections.unmodifiableSortedMap(new TreeMap<>(records));
     }
@@ -78,6 +79,20 @@ public record ClusterSetIntent(
             cidrs = Collections.unmodifiableSortedSet(new TreeSet<>(cidrs));
             exportNamespaces = Collections.unmodifiableSortedSet(new TreeSet<>(exportNamespaces));
         }
+    }
+
+    /** Returns a copy with the members of one Community set, or removed if they are null. */
+    public ClusterSetIntent withCommunity(String name, @Nullable SortedSet<String> members) {
+        return new ClusterSetIntent(
+                zone,
+                region,
+                nodeCidrs,
+                remoteCidrs,
+                translationPool,
+                clusters,
+                PersistentSortedMap.copyOf(communities).with(name, members),
+                deletedNodes,
+                records);
     }
 
     public ClusterSetIntent withRecords(SortedMap<String, Payload> desired) {

@@ -24,8 +24,8 @@ public record Intent(
         ClusterSetIntent clusterSet,
         PolicyIntent policies) {
     public Intent {
-        nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
-        communities = Collections.unmodifiableSortedMap(new TreeMap<>(communities));
+        nodes = PersistentSortedMap.copyOf(nodes);
+        communities = PersistentSortedMap.copyOf(communities);
         services = PersistentSortedMap.copyOf(services);
     }
 

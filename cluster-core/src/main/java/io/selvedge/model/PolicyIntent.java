@@ -51,6 +51,6 @@ public record PolicyIntent(
     public PolicyIntent {
         policies = Collections.unmodifiableSortedMap(new TreeMap<>(policies));
         namespaces = Collections.unmodifiableSortedMap(new TreeMap<>(namespaces));
-        podsByNode = Collections.unmodifiableSortedMap(new TreeMap<>(podsByNode));
+        podsByNode = PersistentSortedMap.copyOf(podsByNode);
     }
 }

@@ -6,19 +6,17 @@ import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityId;
-import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.actors.resource.ResourceCommand;
-import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.PersistentSortedMap;
-import io.selvedge.model.Subject;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
-import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers the desired state that each entity has acknowledged, so that only changes are sent to
@@ -27,52 +25,34 @@ import org.jspecify.annotations.Nullable;
 public final class AckedCommandCache {
     private final Map<EntityId, Object> desired = new HashMap<>();
     private IntentVersion version = IntentVersion.NONE;
-    private @Nullable RoutedServices routedServices;
+    private RoutedState routed = RoutedState.NONE;
+
+    /** The problems of the acknowledged nodes that wait for a host to join. */
+    private final Map<EntityId, String> notJoined = new HashMap<>();
 
     /**
-     * The services of the last routing pass. Their commands are acknowledged, except for those of
-     * the pending services, so the next pass needs to examine only these and the changed services.
-     *
-     * @param nodes the ids of the fabric's current nodes, by node name
-     * @param named the {@link FabricMemberIndex#named} entries of the directory
+     * The inputs of the last routing pass. All its commands are acknowledged, except for those of
+     * the pending objects, so the next pass examines only these objects and the changed ones.
      */
-    record RoutedServices(
-            PersistentSortedMap<String, ServiceIntent> parts,
-            Map<String, Subject> nodes,
-            Map<String, EntityId> named,
-            Set<String> pending) {}
-
-    /** Returns the parts that may need a command, or null if all must be examined. */
-    @Nullable SortedSet<String> unsettledServices(
-            PersistentSortedMap<String, ServiceIntent> parts,
-            Map<String, Subject> nodes,
-            Map<String, EntityId> named) {
-        if (routedServices == null
-                || !routedServices.nodes().equals(nodes)
-                || !routedServices.named().equals(named)) {
-            return null;
-        }
-        var names = new TreeSet<>(parts.changedKeys(routedServices.parts()));
-        names.addAll(routedServices.pending());
-        return names;
+    record RoutedState(
+            IntentSnapshot intent,
+            PersistentSortedMap<String, SortedSet<String>> backbone,
+            FabricMemberIndex directory,
+            RoutingPass.Names pending) {
+        static final RoutedState NONE =
+                new RoutedState(
+                        IntentSnapshot.EMPTY,
+                        PersistentSortedMap.empty(),
+                        FabricMemberIndex.EMPTY,
+                        new RoutingPass.Names());
     }
 
-    /** Notes that a directory differs from an earlier directory only by some added entities. */
-    public void onDirectoryExtended(
-            FabricMemberIndex before, FabricMemberIndex after, Set<EntityId> added) {
-        var routed = routedServices;
-        if (routed != null && routed.named().equals(before.named())) {
-            added.stream()
-                    .filter(entity -> entity.kind() == EntityKind.SERVICE)
-                    .forEach(entity -> routed.pending().add(entity.id()));
-            routedServices =
-                    new RoutedServices(
-                            routed.parts(), routed.nodes(), after.named(), routed.pending());
-        }
+    RoutedState routed() {
+        return routed;
     }
 
-    void onRouted(RoutedServices services) {
-        routedServices = services;
+    void onRouted(RoutedState state) {
+        routed = state;
     }
 
     /**
@@ -89,7 +69,18 @@ public final class AckedCommandCache {
 
     public void clear() {
         desired.clear();
-        routedServices = null;
+        notJoined.clear();
+        routed = RoutedState.NONE;
+    }
+
+    /**
+     * Retains the cache although the version has changed, because the only intent in between is the
+     * one that this sender is about to route. Another sender has then sent the same commands.
+     */
+    public void follow(IntentVersion before, IntentVersion after) {
+        if (version.equals(before)) {
+            version = after;
+        }
     }
 
     /**
@@ -109,12 +100,31 @@ public final class AckedCommandCache {
         boolean changed = !desired(command).equals(desired.get(to));
         if (changed) {
             desired.remove(to);
+            notJoined.remove(to);
         }
         return changed;
     }
 
-    public void acknowledge(CommandEnvelope envelope) {
+    /**
+     * Processes an entity's reply. A command that caused a problem is sent again in the next pass,
+     * because a change of another object may solve the problem. The exception is a node without
+     * keys, whose command changes when it gets them.
+     */
+    public void onReply(CommandEnvelope envelope, List<String> problems) {
+        if (!problems.isEmpty()) {
+            if (!(envelope.command() instanceof NodeCommand.Declare(_, var spec))
+                    || !Set.copyOf(problems)
+                            .equals(Set.of(NodeEntity.notJoinedMessage(spec.node().name())))) {
+                return;
+            }
+            notJoined.put(envelope.to(), problems.getFirst());
+        }
         desired.put(envelope.to(), desired(envelope.command()));
+    }
+
+    /** Returns the problems of the commands that are not sent again. */
+    public Collection<String> problems() {
+        return List.copyOf(notJoined.values());
     }
 
     /** Returns the desired state that a command contains, without its intent version. */

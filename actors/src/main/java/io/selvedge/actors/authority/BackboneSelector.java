@@ -3,6 +3,7 @@
 package io.selvedge.actors.authority;
 
 import io.selvedge.model.Intent.NodeIntent;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Role;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -11,10 +12,14 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Selects the backbone tunnels, which connect edges of different sites for control traffic only.
@@ -25,25 +30,34 @@ import java.util.TreeSet;
  * needs no coordination. A site can also be selected by other sites, until it has {@value
  * #MAX_LINKS} links. If all sites with a public address have reached that limit, the remaining
  * sites get no backbone link and exchange control traffic only through the connectors.
+ *
+ * <p>An instance follows successive versions of the nodes. It visits all sites only if a site
+ * appears or disappears, or gets its first or loses its last public address. Not thread-safe.
  */
 public final class BackboneSelector {
     private static final int LINKS_PER_SITE = 2;
     private static final int MAX_LINKS = 32;
 
-    private BackboneSelector() {}
+    private final Map<String, Set<Candidate>> edgesBySite = new HashMap<>();
+    private final SortedMap<String, CandidateSite> sites = new TreeMap<>();
+
+    /** The sites that each site would select if no site had reached {@link #MAX_LINKS}. */
+    private final Map<String, List<CandidateSite>> preferred = new HashMap<>();
+
+    private Map<String, Set<String>> links = Map.of();
+    private PersistentSortedMap<String, NodeIntent> nodes = PersistentSortedMap.empty();
+    private PersistentSortedMap<String, SortedSet<String>> peers = PersistentSortedMap.empty();
+
+    BackboneSelector() {}
 
     /**
      * An edge node that can be the endpoint of a backbone link, a tunnel between two sites for
      * control traffic.
      */
-    private record Candidate(String name, long hash, boolean isPublic) {}
+    private record Candidate(String name, String site, long hash, boolean isPublic) {}
 
-    /**
-     * A site and those of its edges that can be endpoints of control traffic tunnels to other
-     * sites. If any edge of the site has a public address, only edges with a public address are
-     * candidates.
-     */
-    private record SiteCandidates(String site, long hash, boolean isPublic, List<Candidate> ends) {}
+    /** A site with edges, which is public if any of its edges has a public address. */
+    private record CandidateSite(String name, long hash, boolean isPublic) {}
 
     /**
      * Returns the backbone peers of each node, by node name. Backbone peers are edges in other
@@ -51,18 +65,99 @@ public final class BackboneSelector {
      * nodes without such peers are omitted.
      */
     public static Map<String, SortedSet<String>> of(Collection<NodeIntent> nodes) {
-        var sites = sites(nodes);
-        var withPublicAddress = sites.stream().filter(SiteCandidates::isPublic).toList();
-        var peers = new TreeMap<String, SortedSet<String>>();
-        var links = new HashMap<String, Set<String>>();
-        for (var site : sites) {
-            for (var other : nearest(site, site.isPublic() ? sites : withPublicAddress, links)) {
-                link(site, other, peers);
-                links.computeIfAbsent(site.site(), _ -> new HashSet<>()).add(other.site());
-                links.computeIfAbsent(other.site(), _ -> new HashSet<>()).add(site.site());
+        var byName = new TreeMap<String, NodeIntent>();
+        nodes.forEach(node -> byName.put(node.name(), node));
+        return new BackboneSelector().update(PersistentSortedMap.copyOf(byName));
+    }
+
+    /** Returns the same result as {@link #of}, for nodes by name. */
+    PersistentSortedMap<String, SortedSet<String>> update(
+            PersistentSortedMap<String, NodeIntent> now) {
+        var changed = updateEdges(now);
+        var moved = changed.stream().filter(this::updateSite).collect(Collectors.toSet());
+        var affected = new HashSet<>(changed);
+        if (!moved.isEmpty()) {
+            var before = links;
+            links = selectLinks(moved);
+            sites.keySet().stream()
+                    .filter(site -> !Objects.equals(links.get(site), before.get(site)))
+                    .forEach(affected::add);
+        }
+        changed.forEach(site -> affected.addAll(links.getOrDefault(site, Set.of())));
+        affected.forEach(this::updatePeers);
+        return peers;
+    }
+
+    /** Stores the changed edges, and returns the names of their previous and current sites. */
+    private Set<String> updateEdges(PersistentSortedMap<String, NodeIntent> now) {
+        var changed = new HashSet<String>();
+        for (var name : now.changedKeys(nodes)) {
+            var before = candidate(nodes.get(name));
+            var after = candidate(now.get(name));
+            if (before != null && !before.equals(after)) {
+                edgesBySite.computeIfPresent(
+                        before.site(), (_, all) -> all.remove(before) && all.isEmpty() ? null : all);
+                peers = peers.with(name, null);
+                changed.add(before.site());
+            }
+            if (after != null && !after.equals(before)) {
+                edgesBySite.computeIfAbsent(after.site(), _ -> HashSet.newHashSet(1)).add(after);
+                changed.add(after.site());
             }
         }
-        return peers;
+        nodes = now;
+        return changed;
+    }
+
+    private static @Nullable Candidate candidate(@Nullable NodeIntent node) {
+        if (node == null
+                || !node.roles().contains(Role.EDGE)
+                || node.roles().contains(Role.CONNECTOR)) {
+            return null;
+        }
+        return new Candidate(
+                node.name(), site(node), hash(node.name()), !node.publicAddresses().isEmpty());
+    }
+
+    /** Derives a site from its edges, and returns whether the result has changed. */
+    private boolean updateSite(String name) {
+        var edges = edgesBySite.get(name);
+        if (edges == null) {
+            preferred.remove(name);
+            return sites.remove(name) != null;
+        }
+        var site = new CandidateSite(name, hash(name), edges.stream().anyMatch(Candidate::isPublic));
+        return !site.equals(sites.put(name, site));
+    }
+
+    /**
+     * Returns the linked sites of each site. A site compares its preferred sites only with the
+     * moved sites, unless one of its preferred sites has moved.
+     *
+     * @param moved the sites that were added or removed, or have become public or private
+     */
+    private Map<String, Set<String>> selectLinks(Set<String> moved) {
+        var all = List.copyOf(sites.values());
+        var withPublicAddress = all.stream().filter(CandidateSite::isPublic).toList();
+        var added = all.stream().filter(site -> moved.contains(site.name())).toList();
+        var selected = new HashMap<String, Set<String>>();
+        for (var site : all) {
+            var reachable = site.isPublic() ? all : withPublicAddress;
+            var among = reachable;
+            var before = moved.contains(site.name()) ? null : preferred.get(site.name());
+            if (before != null && before.stream().noneMatch(each -> moved.contains(each.name()))) {
+                among = new ArrayList<>(before);
+                among.addAll(added);
+            }
+            var best = nearest(site, among, Map.of());
+            preferred.put(site.name(), best);
+            boolean fit = best.stream().allMatch(other -> hasRoom(other, site, selected));
+            for (var other : fit ? best : nearest(site, reachable, selected)) {
+                selected.computeIfAbsent(site.name(), _ -> new HashSet<>()).add(other.name());
+                selected.computeIfAbsent(other.name(), _ -> new HashSet<>()).add(site.name());
+            }
+        }
+        return selected;
     }
 
     /**
@@ -70,19 +165,19 @@ public final class BackboneSelector {
      * with the lowest rendezvous hashing scores among those that have not reached {@link
      * #MAX_LINKS}.
      */
-    private static List<SiteCandidates> nearest(
-            SiteCandidates site, List<SiteCandidates> among, Map<String, Set<String>> links) {
-        var nearest = new ArrayList<SiteCandidates>();
+    private static List<CandidateSite> nearest(
+            CandidateSite site, List<CandidateSite> among, Map<String, Set<String>> links) {
+        var nearest = new ArrayList<CandidateSite>();
         var order =
-                Comparator.<SiteCandidates>comparingLong(other -> score(site.hash(), other.hash()))
-                        .thenComparing(SiteCandidates::site);
+                Comparator.<CandidateSite>comparingLong(other -> score(site.hash(), other.hash()))
+                        .thenComparing(CandidateSite::name);
         for (var other : among) {
-            var others = links.getOrDefault(other.site(), Set.of());
             boolean isNear =
                     nearest.size() < LINKS_PER_SITE || order.compare(other, nearest.getLast()) < 0;
             if (isNear
-                    && !other.site().equals(site.site())
-                    && (others.size() < MAX_LINKS || others.contains(site.site()))) {
+                    && (site.isPublic() || other.isPublic())
+                    && !other.name().equals(site.name())
+                    && hasRoom(other, site, links)) {
                 nearest.add(other);
                 nearest.sort(order);
                 if (nearest.size() > LINKS_PER_SITE) {
@@ -93,6 +188,12 @@ public final class BackboneSelector {
         return nearest;
     }
 
+    private static boolean hasRoom(
+            CandidateSite site, CandidateSite from, Map<String, Set<String>> links) {
+        var others = links.getOrDefault(site.name(), Set.of());
+        return others.size() < MAX_LINKS || others.contains(from.name());
+    }
+
     /**
      * Returns the name of a node's site. A node without a site forms a site of its own, named after
      * the node.
@@ -101,46 +202,28 @@ public final class BackboneSelector {
         return node.site().isEmpty() ? node.name() : node.site();
     }
 
-    private static List<SiteCandidates> sites(Collection<NodeIntent> nodes) {
-        var ends = new TreeMap<String, List<Candidate>>();
-        for (var node : nodes) {
-            if (node.roles().contains(Role.EDGE) && !node.roles().contains(Role.CONNECTOR)) {
-                var end =
-                        new Candidate(
-                                node.name(), hash(node.name()), !node.publicAddresses().isEmpty());
-                ends.computeIfAbsent(site(node), _ -> new ArrayList<>()).add(end);
-            }
+    /** Derives the peers of a site's edges from the links of that site. */
+    private void updatePeers(String site) {
+        var byEdge = new HashMap<String, SortedSet<String>>();
+        for (var other : links.getOrDefault(site, Set.of())) {
+            byEdge.computeIfAbsent(end(site, other), _ -> new TreeSet<>()).add(end(other, site));
         }
-        var sites = new ArrayList<SiteCandidates>();
-        ends.forEach((site, all) -> {
-            var withPublicAddress = all.stream().filter(Candidate::isPublic).toList();
-            sites.add(
-                    new SiteCandidates(
-                            site,
-                            hash(site),
-                            !withPublicAddress.isEmpty(),
-                            withPublicAddress.isEmpty() ? all : withPublicAddress));
-        });
-        return sites;
-    }
-
-    private static void link(
-            SiteCandidates a, SiteCandidates b, Map<String, SortedSet<String>> peers) {
-        String from = end(a, b);
-        String to = end(b, a);
-        peers.computeIfAbsent(from, _ -> new TreeSet<>()).add(to);
-        peers.computeIfAbsent(to, _ -> new TreeSet<>()).add(from);
+        for (var edge : edgesBySite.getOrDefault(site, Set.of())) {
+            peers = peers.with(edge.name(), byEdge.get(edge.name()));
+        }
     }
 
     /**
      * Returns the name of the edge in {@code site} that is the endpoint of the tunnel to the site
-     * {@code other}. The choice depends on the hash of {@code other}, so that tunnels to different
-     * sites are spread across the edges.
+     * {@code other}. Edges with a public address take precedence. The choice depends on the hash of
+     * {@code other}, so that tunnels to different sites are spread across the edges.
      */
-    private static String end(SiteCandidates site, SiteCandidates other) {
-        return site.ends().stream()
+    private String end(String site, String other) {
+        long target = hash(other);
+        return edgesBySite.getOrDefault(site, Set.of()).stream()
                 .min(
-                        Comparator.<Candidate>comparingLong(end -> score(end.hash(), other.hash()))
+                        Comparator.<Candidate, Boolean>comparing(end -> !end.isPublic())
+                                .thenComparingLong(end -> score(end.hash(), target))
                                 .thenComparing(Candidate::name))
                 .map(Candidate::name)
                 .orElseThrow();

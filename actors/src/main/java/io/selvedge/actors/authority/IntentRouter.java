@@ -5,8 +5,6 @@ package io.selvedge.actors.authority;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.NodeCommand;
-import io.selvedge.actors.command.NodeSpec;
-import io.selvedge.actors.command.RemovalReason;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityId;
@@ -21,25 +19,12 @@ import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
-import io.selvedge.model.Intent.CommunityIntent;
-import io.selvedge.model.Intent.NodeIntent;
-import io.selvedge.model.Intent.ServiceIntent;
-import io.selvedge.model.Payload.Community;
 import io.selvedge.model.PersistentSortedMap;
-import io.selvedge.model.ServiceRecordSplitter;
-import io.selvedge.model.Subject;
+import io.selvedge.model.PersistentSortedSet;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.wire.RecordCodec;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -56,10 +41,9 @@ import java.util.TreeSet;
  */
 public final class IntentRouter {
     private final Intent intent;
-    private final PersistentSortedMap<String, ServiceIntent> serviceParts;
-    private final SortedMap<String, NodeKeys> keys;
+    private final IntentSnapshot snapshot;
     private final SortedSet<String> revoked;
-    private final String digest;
+    private final IntentDigest digest;
     private final int chunkSize;
     private final IntentRouterCache cache;
 
@@ -108,10 +92,14 @@ public final class IntentRouter {
             IntentRouterCache cache,
             int chunkSize) {
         this.intent = intent;
-        this.serviceParts = cache.split(intent);
-        this.revoked = Collections.unmodifiableSortedSet(new TreeSet<>(revoked));
-        this.keys = Collections.unmodifiableSortedMap(new TreeMap<>(keys));
-        this.digest = cache.digest(this.intent, this.keys);
+        this.snapshot =
+                new IntentSnapshot(
+                        PersistentSortedMap.copyOf(intent.nodes()),
+                        PersistentSortedMap.copyOf(keys),
+                        PersistentSortedMap.copyOf(intent.communities()),
+                        cache.split(intent));
+        this.revoked = PersistentSortedSet.copyOf(revoked);
+        this.digest = cache.digest(intent.fabric(), snapshot);
         this.chunkSize = chunkSize;
         this.cache = cache;
     }
@@ -151,8 +139,8 @@ public final class IntentRouter {
         var taken = isNew ? FabricPrefixCandidates.taken(localRoutes) : new TreeSet<Cidr>();
         var chunks =
                 MessageChunks.of(
-                        FabricInventoryChange.between(
-                                known, intent, cache.unnamedServices(serviceParts, known)),
+                        cache.inventory.changes(
+                                known, snapshot, intent.clusterSet().records().keySet()),
                         FabricInventoryChange::size,
                         chunkSize);
         boolean complete = chunks.size() <= 1;
@@ -174,7 +162,7 @@ public final class IntentRouter {
                     new CommandEnvelope(
                             fabric.cluster(),
                             new FabricCommand.Intend(
-                                    digest,
+                                    digest.orEquivalent(known.digest()),
                                     baseRevision++,
                                     complete,
                                     fabric,
@@ -201,35 +189,18 @@ public final class IntentRouter {
      * they have already acknowledged.
      */
     public RoutedCommands route(FabricMemberIndex directory, AckedCommandCache acked) {
-        return digest.equals(directory.digest())
-                ? new RoutingPass(directory, acked).routes()
+        return isCurrentIn(directory)
+                ? new RoutingPass(snapshot, revoked, directory, cache, acked)
+                        .routes(intent.clusterSet().records())
                 : new RoutedCommands(List.of(), List.of());
     }
 
-    /**
-     * Estimates the size of a command in bytes. A service is measured by its binary encoding,
-     * because its text form is long and there may be thousands of services.
-     */
-    private static int size(EntityCommand command) {
-        return command instanceof ResourceCommand.Declare(_, var payload)
-                        && !(payload instanceof Community)
-                ? 2 * RecordCodec.payload(payload).size()
-                : MessageChunks.size(command.toString());
+    /** Returns whether a page of the directory shows that this intent is the current one. */
+    public boolean isCurrentIn(FabricMemberIndex directory) {
+        return digest.matches(directory.digest());
     }
 
-    /** Explains a service part that is too large although the service has been split. */
-    private static String serviceTooLargeMessage(String part) {
-        var service = ServiceRecordSplitter.serviceOf(part);
-        return (service.equals(part)
-                        ? "Service %s was not updated because its selector, external addresses and"
-                                + " source ranges exceed %d bytes; remove some of them"
-                        : "an endpoint of Service %s was not updated because its list of target"
-                                + " ports exceeds %d bytes; use the same target ports on all"
-                                + " endpoints, or split the Service")
-                .formatted(service, MessageChunks.MAX_BYTES / 2);
-    }
-
-    private static String tooLargeMessage(String kind, String name) {
+    static String tooLargeMessage(String kind, String name) {
         return ("%s %s exceeds the maximum size of a message between cloud nodes (%d"
                         + " bytes): split it into several smaller objects")
                 .formatted(kind, name, MessageChunks.MAX_BYTES);
@@ -267,201 +238,5 @@ public final class IntentRouter {
             case TUNNEL ->
                     throw new IllegalArgumentException("a Tunnel entity does not publish records");
         };
-    }
-
-    /**
-     * Collects the commands and problems during one translation of the desired state into commands
-     * for the node, Community and service entities.
-     */
-    private final class RoutingPass {
-        private final FabricMemberIndex directory;
-        private final AckedCommandCache acked;
-        private final Map<String, Subject> present = new TreeMap<>();
-        private final List<CommandEnvelope> outgoing = new ArrayList<>();
-        private final List<String> problems = new ArrayList<>();
-        private final Set<String> pendingServices = new HashSet<>();
-
-        RoutingPass(FabricMemberIndex directory, AckedCommandCache acked) {
-            this.acked = acked;
-            this.directory = directory;
-            directory
-                    .members()
-                    .forEach((name, member) -> {
-                        if (member.wanted()) {
-                            present.put(name, new Subject(directory.cluster(), member.uid()));
-                        }
-                    });
-        }
-
-        RoutedCommands routes() {
-            routeNodes();
-            intent.communities().values().forEach(this::route);
-            var services =
-                    Objects.requireNonNullElseGet(
-                            acked.unsettledServices(serviceParts, present, directory.named()),
-                            this::allServices);
-            services.forEach(this::declareService);
-            intent.clusterSet()
-                    .records()
-                    .forEach((name, payload) ->
-                            send(
-                                    new EntityId(EntityKind.MEMBERSHIP, name),
-                                    new ResourceCommand.Declare(directory.mandate(), payload)));
-            // A membership ends through a new version of its record, never through omission.
-            for (var name : named(EntityKind.COMMUNITY)) {
-                removeUndeclared(EntityKind.COMMUNITY, name, intent.communities());
-            }
-            services.forEach(name -> removeUndeclared(EntityKind.SERVICE, name, serviceParts));
-            acked.onRouted(
-                    new AckedCommandCache.RoutedServices(
-                            serviceParts, present, directory.named(), pendingServices));
-            return new RoutedCommands(outgoing, problems);
-        }
-
-        private SortedSet<String> allServices() {
-            var names = new TreeSet<>(named(EntityKind.SERVICE));
-            names.addAll(serviceParts.keySet());
-            return names;
-        }
-
-        private List<String> named(EntityKind kind) {
-            var prefix = new EntityId(kind, "").toString();
-            return directory.named().subMap(prefix, prefix + Character.MAX_VALUE).values().stream()
-                    .map(EntityId::id)
-                    .toList();
-        }
-
-        private void removeUndeclared(EntityKind kind, String name, Map<String, ?> declared) {
-            if (!declared.containsKey(name) && directory.isNamed(kind, name)) {
-                send(
-                        new EntityId(kind, name),
-                        new ResourceCommand.Remove(kind, directory.mandate()));
-            }
-        }
-
-        private void routeNodes() {
-            intent.nodes().forEach(this::checkUid);
-            var communities = communitiesByNode();
-            var backbone = BackboneSelector.of(intent.nodes().values());
-            directory
-                    .members()
-                    .forEach((name, member) -> {
-                        var subject = new Subject(directory.cluster(), member.uid());
-                        var node = member.wanted() ? intent.nodes().get(name) : null;
-                        var version = directory.mandate();
-                        var none = new TreeSet<String>();
-                        send(
-                                new EntityId(EntityKind.NODE, subject.toString()),
-                                node == null
-                                        ? new NodeCommand.Remove(
-                                                version,
-                                                revoked.contains(name)
-                                                        ? RemovalReason.REVOKED
-                                                        : RemovalReason.UNDECLARED)
-                                        : new NodeCommand.Declare(
-                                                version,
-                                                new NodeSpec(
-                                                        node,
-                                                        member.revision(),
-                                                        keys.get(name),
-                                                        communities.getOrDefault(name, none),
-                                                        subjects(
-                                                                backbone.getOrDefault(
-                                                                        name, none)))));
-                    });
-        }
-
-        private void checkUid(String name, NodeIntent node) {
-            var member = directory.members().get(name);
-            if (member == null) {
-                problems.add(
-                        ("node %s has uid %s, which was already used under a"
-                                        + " different name; assign a unique uid")
-                                .formatted(name, node.uid()));
-            } else if (!node.uid().isEmpty() && !node.uid().equals(member.uid())) {
-                problems.add(
-                        ("node %s has uid %s in its manifest, but the fabric"
-                                        + " continues to use the existing uid %s for it; remove"
-                                        + " metadata.uid")
-                                .formatted(name, node.uid(), member.uid()));
-            }
-        }
-
-        private void route(CommunityIntent community) {
-            var members = new TreeSet<Subject>();
-            String own = directory.cluster() + ".";
-            for (var member : community.members()) {
-                var subject = present.get(member.substring(member.indexOf('.') + 1));
-                if (subject == null || !member.startsWith(own)) {
-                    problems.add(
-                            ("Community %s lists member %s, which is not in the"
-                                            + " fabric; add a Node with that name or remove the"
-                                            + " member")
-                                    .formatted(community.name(), member));
-                } else {
-                    members.add(subject);
-                }
-            }
-            send(
-                    new EntityId(EntityKind.COMMUNITY, community.name()),
-                    new ResourceCommand.Declare(
-                            directory.mandate(), new Community(community.name(), members)));
-        }
-
-        private void declareService(String name) {
-            var service = serviceParts.get(name);
-            if (service == null) {
-                return;
-            }
-            send(
-                    new EntityId(EntityKind.SERVICE, name),
-                    new ResourceCommand.Declare(
-                            directory.mandate(), cache.spec(name, service, present)));
-        }
-
-        private void send(EntityId entity, EntityCommand command) {
-            if (!acked.needsSending(entity, command)) {
-                return;
-            }
-            if (entity.kind() == EntityKind.SERVICE) {
-                pendingServices.add(entity.id());
-            }
-            if (size(command) <= MessageChunks.MAX_BYTES) {
-                outgoing.add(new CommandEnvelope(entity, command));
-            } else {
-                var kind = entity.kind().name();
-                problems.add(
-                        entity.kind() == EntityKind.SERVICE
-                                ? serviceTooLargeMessage(entity.id())
-                                : tooLargeMessage(
-                                        kind.charAt(0) + kind.substring(1).toLowerCase(Locale.ROOT),
-                                        entity.id()));
-            }
-        }
-
-        private Map<String, SortedSet<String>> communitiesByNode() {
-            var names = new HashMap<String, SortedSet<String>>();
-            String own = directory.cluster() + ".";
-            for (var community : intent.communities().values()) {
-                for (var member : community.members()) {
-                    if (member.startsWith(own)) {
-                        names.computeIfAbsent(member.substring(own.length()), _ -> new TreeSet<>())
-                                .add(community.name());
-                    }
-                }
-            }
-            return names;
-        }
-
-        private SortedSet<Subject> subjects(Collection<String> names) {
-            var subjects = new TreeSet<Subject>();
-            for (var name : names) {
-                var subject = present.get(name);
-                if (subject != null) {
-                    subjects.add(subject);
-                }
-            }
-            return subjects;
-        }
     }
 }

@@ -2,15 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.authority;
 
-import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.actors.entity.EntityId;
-import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.model.Intent;
+import io.selvedge.model.Intent.CommunityIntent;
+import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.ServiceIntent;
+import io.selvedge.model.InvertedIndex;
 import io.selvedge.model.MemoizingCache;
 import io.selvedge.model.PersistentSortedMap;
-import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.ServiceRecordSplitter;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
@@ -18,38 +16,29 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.TreeSet;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the digest and the service specs that were computed from the last desired state (intent).
- * Checking whether a large intent has changed is much cheaper than computing these results again.
- * Not thread-safe.
+ * Stores what was derived from the last desired state (intent), so that only the results for its
+ * changed parts are computed again. The cache never affects a command. Not thread-safe.
  */
 public final class IntentRouterCache {
+    final FabricInventoryComparator inventory = new FabricInventoryComparator();
+
+    /** Finds the Communities that list a member, which is written as {@code cluster.node}. */
+    final InvertedIndex<String, CommunityIntent> communitiesByMember =
+            new InvertedIndex<>(CommunityIntent::members);
+
+    final InvertedIndex<String, ServiceIntent> servicesByNode =
+            new InvertedIndex<>(service -> service.podsByNode().keySet());
+
     private final MemoizingCache<PlacedService, ServiceSpec> specs = new MemoizingCache<>();
     private PersistentSortedMap<String, ServiceIntent> services = PersistentSortedMap.empty();
     private PersistentSortedMap<String, ServiceIntent> parts = PersistentSortedMap.empty();
-    private @Nullable List<String> partNames;
-    private @Nullable DigestInput last;
-    private String digest = "";
-
-    /** The parts of {@link #checkedParts} that {@link #checkedNames} lacks. */
-    private final SortedSet<String> unnamed = new TreeSet<>();
-
-    private PersistentSortedMap<String, ServiceIntent> checkedParts = PersistentSortedMap.empty();
-    private Map<String, EntityId> checkedNames = Map.of();
-
-    /**
-     * The parts of the desired state (intent) that its digest covers. Services are represented only
-     * by their names. Their pods change constantly, and including the pods would create a new
-     * revision in the Fabric entity for each change. The component names are part of the digest and
-     * must not change.
-     */
-    private record DigestInput(
-            Intent intent, SortedMap<String, NodeKeys> keys, List<String> services) {}
+    private BackboneSelector backbone = new BackboneSelector();
+    private @Nullable IntentDigest digest;
 
     /**
      * The cache key of a service spec: the service and the nodes that run its pods.
@@ -63,11 +52,11 @@ public final class IntentRouterCache {
      * Returns the service spec to publish, in which each pod's node name is replaced by the node's
      * id.
      *
-     * @param present the ids of the fabric's current nodes, by node name
+     * @param present returns the id of a node by its name, or null if it is not in the fabric
      */
-    ServiceSpec spec(String name, ServiceIntent service, Map<String, Subject> present) {
+    ServiceSpec spec(String name, ServiceIntent service, Function<String, @Nullable Subject> present) {
         var nodes = new ArrayList<@Nullable Subject>();
-        service.podsByNode().keySet().forEach(node -> nodes.add(present.get(node)));
+        service.podsByNode().keySet().forEach(node -> nodes.add(present.apply(node)));
         return specs.get(
                 name,
                 new PlacedService(service, nodes),
@@ -75,7 +64,7 @@ public final class IntentRouterCache {
                     var pods = new ArrayList<ServiceSpec.Pod>();
                     service.podsByNode()
                             .forEach((node, own) ->
-                                    own.forEach(pod -> pods.add(pod.withNode(present.get(node)))));
+                                    own.forEach(pod -> pods.add(pod.withNode(present.apply(node)))));
                     return service.spec().withPods(pods);
                 });
     }
@@ -95,7 +84,6 @@ public final class IntentRouterCache {
             names.addAll(PersistentSortedMap.withPrefix(parts, ServiceRecordSplitter.partPrefix(id)).keySet());
             for (var name : names) {
                 if (parts.containsKey(name) != own.containsKey(name)) {
-                    partNames = null;
                     specs.remove(name);
                 }
                 next = next.with(name, own.get(name));
@@ -106,38 +94,17 @@ public final class IntentRouterCache {
         return next;
     }
 
-    /** Returns the service parts that the directory does not list yet. */
-    List<String> unnamedServices(PersistentSortedMap<String, ServiceIntent> now, FabricMemberIndex known) {
-        unnamed.addAll(
-                checkedNames.equals(known.named()) ? now.changedKeys(checkedParts) : now.keySet());
-        unnamed.removeIf(name -> !now.containsKey(name) || known.isNamed(EntityKind.SERVICE, name));
-        checkedParts = now;
-        checkedNames = known.named();
-        return List.copyOf(unnamed);
-    }
-
-    /** Notes that a directory differs from an earlier directory only by added entities. */
-    public void onDirectoryExtended(FabricMemberIndex before, FabricMemberIndex after) {
-        if (checkedNames.equals(before.named())) {
-            checkedNames = after.named();
-        }
-    }
-
-    /** Returns the digest that identifies the last {@link #split} intent and its node keys. */
-    String digest(Intent intent, SortedMap<String, NodeKeys> keys) {
-        if (partNames == null) {
-            partNames = List.copyOf(parts.keySet());
-        }
-        var now =
-                new DigestInput(
-                        new Intent(intent.fabric(), intent.nodes(), intent.communities())
-                                .withPolicies(PolicyIntent.DISABLED),
-                        keys,
-                        partNames);
-        if (!now.equals(last)) {
-            digest = CanonicalTextEncoder.digest(now);
-            last = now;
-        }
+    IntentDigest digest(FabricIntent fabric, IntentSnapshot intent) {
+        digest = new IntentDigest(fabric, intent, digest);
         return digest;
+    }
+
+    /** Returns the backbone peers of each node, by node name. */
+    PersistentSortedMap<String, SortedSet<String>> backbone(IntentSnapshot intent) {
+        var selector = backbone;
+        backbone = new BackboneSelector(); // An update that fails leaves the selector unusable.
+        var peers = selector.update(intent.nodes());
+        backbone = selector;
+        return peers;
     }
 }

@@ -20,6 +20,8 @@ import io.selvedge.actors.publication.RecordOwnership;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
+import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.PersistentSortedSet;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
@@ -37,7 +39,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
@@ -82,8 +84,8 @@ public final class IntentReconciler {
             SortedSet<String> revoked,
             SortedSet<Cidr> localRoutes) {
         public DesiredState {
-            keys = Collections.unmodifiableSortedMap(new TreeMap<>(keys));
-            revoked = Collections.unmodifiableSortedSet(new TreeSet<>(revoked));
+            keys = PersistentSortedMap.copyOf(keys);
+            revoked = PersistentSortedSet.copyOf(revoked);
             localRoutes = Collections.unmodifiableSortedSet(new TreeSet<>(localRoutes));
         }
 
@@ -118,7 +120,7 @@ public final class IntentReconciler {
                     sendAll(
                             IntentRouter.recoveryCommands(slotOwners(records), records),
                             new TreeSet<>(),
-                            _ -> {});
+                            (_, _) -> {});
             if (eventCount > 0) {
                 forceResend();
             }
@@ -148,9 +150,11 @@ public final class IntentReconciler {
         FabricMemberIndex before;
         do {
             problems.clear();
-            before = directory();
+            before = directory(router);
             eventCount = pass(router, before, desired.localRoutes(), problems);
-        } while ((eventCount > 0 || !directory().sameVersionAs(before)) && ++passes < MAX_PASSES);
+        } while ((eventCount > 0 || !directory(router).sameVersionAs(before))
+                && ++passes < MAX_PASSES);
+        problems.addAll(acked.problems());
         return problems;
     }
 
@@ -205,9 +209,8 @@ public final class IntentReconciler {
             throws NoReplyException, InterruptedException {
         return published(
                 entities,
-                directory().named().values().stream()
-                        .filter(entity ->
-                                entity.kind() == EntityKind.MEMBERSHIP && filter.test(entity.id()))
+                directory().namedOf(EntityKind.MEMBERSHIP).stream()
+                        .filter(entity -> filter.test(entity.id()))
                         .toList());
     }
 
@@ -240,18 +243,12 @@ public final class IntentReconciler {
         problems.addAll(fabricRoutes.problems());
         int changes = 0;
         for (var change : fabricRoutes.outgoing()) {
-            if (sendAll(List.of(change), problems, _ -> {}) == 0) {
+            if (sendAll(List.of(change), problems, (_, _) -> {}) == 0) {
                 // No event was persisted, so the change was either rejected or already applied. The
                 // next read of the node directory shows which.
                 break;
             }
             changes++;
-            if (problems.isEmpty()
-                    && change.command() instanceof FabricCommand.Intend intend
-                    && intend.admitted().isEmpty()
-                    && intend.dismissed().isEmpty()) {
-                predictDirectory(intend);
-            }
         }
         acked.advance(changes);
         if (changes > 0) {
@@ -259,19 +256,46 @@ public final class IntentReconciler {
         }
         var routes = router.route(directory, acked);
         problems.addAll(routes.problems());
-        return sendAll(routes.outgoing(), problems, acked::acknowledge);
+        return sendAll(routes.outgoing(), problems, acked::onReply);
     }
 
     /**
-     * Applies an accepted command to the cached directory, so that a new Service does not cause all
-     * names to be read and compared. The directory is still read if anything else has changed it.
+     * Returns the current directory. If the router's intent is the only change since the last read,
+     * the changed names are known, and the rest is not read again. It does not matter which cloud
+     * node has sent that intent to the Fabric entity.
      */
-    private void predictDirectory(FabricCommand.Intend accepted)
+    private FabricMemberIndex directory(IntentRouter router)
             throws NoReplyException, InterruptedException {
-        var next = known.after(accepted);
-        if (next.sameVersionAs(page(FabricMemberIndex.PageQuery.VERSION))) {
-            cache.onDirectoryExtended(known, next);
-            acked.onDirectoryExtended(known, next, accepted.named());
+        var current = page(FabricMemberIndex.PageQuery.VERSION);
+        if (current.directlyFollows(known) && router.isCurrentIn(current)) {
+            acked.follow(known.mandate(), current.mandate());
+            var commands = router.fabricCommands(known, new TreeSet<>(), Bytes.EMPTY).outgoing();
+            if (commands.size() == 1
+                    && commands.getFirst().command() instanceof FabricCommand.Intend change) {
+                readChanges(change, current);
+            }
+        }
+        return known.sameVersionAs(current) ? known : directory();
+    }
+
+    /** Applies a change to the cached directory, unless the entity's directory differs further. */
+    private void readChanges(FabricCommand.Intend change, FabricMemberIndex current)
+            throws NoReplyException, InterruptedException {
+        if (change.named().stream().anyMatch(each -> each.kind() == EntityKind.MEMBERSHIP)) {
+            return; // The digest does not cover them, so another sender may have named others.
+        }
+        var next = known.advancedTo(current, change.named());
+        var unread = new TreeSet<>(change.admitted().keySet());
+        unread.addAll(change.dismissed());
+        while (!unread.isEmpty()) {
+            var page = page(FabricMemberIndex.PageQuery.startingAt(unread.first()));
+            if (!page.sameVersionAs(current) || !page.members().containsKey(unread.first())) {
+                return;
+            }
+            next = next.with(page);
+            unread.headSet(page.members().lastKey(), true).clear();
+        }
+        if (next.isComplete()) {
             known = next;
         }
     }
@@ -328,12 +352,12 @@ public final class IntentReconciler {
     /**
      * Sends all commands and returns the number of events that they persisted.
      *
-     * @param onSuccess receives each command that caused no problem
+     * @param onReply receives each command and the problems that it caused
      */
     private int sendAll(
             List<CommandEnvelope> outgoing,
             SortedSet<String> problems,
-            Consumer<CommandEnvelope> onSuccess)
+            BiConsumer<CommandEnvelope, List<String>> onReply)
             throws NoReplyException, InterruptedException {
         int eventCount = 0;
         for (var part : MessageChunks.of(outgoing, _ -> 1, MAX_IN_FLIGHT)) {
@@ -342,9 +366,7 @@ public final class IntentReconciler {
                 var outcome = await(answers.get(i));
                 eventCount += outcome.decided();
                 problems.addAll(outcome.problems());
-                if (outcome.problems().isEmpty()) {
-                    onSuccess.accept(part.get(i));
-                }
+                onReply.accept(part.get(i), outcome.problems());
             }
         }
         return eventCount;

@@ -5,22 +5,20 @@ package io.selvedge.actors.behavior;
 import io.selvedge.actors.behavior.IntentReconciler.DesiredState;
 import io.selvedge.actors.behavior.IntentReconciler.NoReplyException;
 import io.selvedge.actors.behavior.PolicyEntityWriter.Desired;
+import io.selvedge.actors.behavior.PolicyPodGroups.Group;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.PolicyEntityIds;
 import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.policy.PolicyEntity;
 import io.selvedge.actors.policy.UnsignedRecord;
-import io.selvedge.actors.publication.PublicationState;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.Intent;
+import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.NetworkPolicy;
-import io.selvedge.model.PodIdentity;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PolicyBucket;
 import io.selvedge.model.PolicyIndex;
 import io.selvedge.model.PolicyIntent;
-import io.selvedge.model.RecordType;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -32,15 +30,12 @@ import io.selvedge.wire.PolicyCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -77,18 +72,13 @@ public final class PolicyReconciler {
     private PolicyPacker.@Nullable Packed writtenSnapshot;
     private @Nullable Rules writtenRules;
     private @Nullable Rules auditedRules;
+    private @Nullable PackedIntent lastPacked;
     private long epoch;
     private Instant verifiedAt = Instant.EPOCH;
 
-    /** The nodes that were removed from the fabric, and have not been granted again. */
-    private final Set<Subject> removed = new HashSet<>();
+    private final PolicyPodGroups groups = new PolicyPodGroups();
 
-    /**
-     * The nodes that returned to the fabric, whose pods are signed again at the next verification.
-     * A node discards these records if they arrive before the roster that lists the new grant.
-     */
-    private final Set<Subject> returned = new HashSet<>();
-
+    /** The nodes whose pods must be signed again; see {@link PolicyPodGroups#takeReturned}. */
     private final Set<Subject> resigned = new HashSet<>();
 
     /**
@@ -108,13 +98,11 @@ public final class PolicyReconciler {
             Map<String, NetworkPolicy> policies,
             Map<String, SortedMap<String, String>> namespaces) {}
 
-    /**
-     * The desired state of one entity that publishes pods.
-     *
-     * @param undecided the record keys of the nodes that only other cloud nodes know so far
-     */
-    private record Group(
-            SortedMap<Subject, Map<String, PodIdentity>> pods, Set<String> undecided) {}
+    /** A packed snapshot and its inputs. */
+    private record PackedIntent(
+            PolicyIntent policies,
+            PersistentSortedMap<String, NodeIntent> nodes,
+            PolicyPacker.Packed packed) {}
 
     private record Written(Group group, Set<String> problems) {}
 
@@ -140,8 +128,7 @@ public final class PolicyReconciler {
                 || Duration.between(verifiedAt, now).abs().compareTo(VERIFY_INTERVAL) >= 0) {
             epoch = directory.mandate().epoch();
             verifiedAt = now;
-            resigned.addAll(returned);
-            returned.clear();
+            resigned.addAll(groups.takeReturned());
             forgetWritten();
         }
         var writer = new PolicyEntityWriter(entities, epoch);
@@ -151,7 +138,7 @@ public final class PolicyReconciler {
                         intent.listsAllPods(),
                         intent.policies(),
                         intent.namespaces());
-        var packed = packer.pack(intent, cloudNodes(desired.intent()));
+        var packed = pack(intent, PersistentSortedMap.copyOf(desired.intent().nodes()));
         Duration retryAfter = null;
         if (!packed.equals(writtenSnapshot)) {
             boolean onlyPods = rules.equals(writtenRules);
@@ -179,7 +166,7 @@ public final class PolicyReconciler {
             }
         }
         try {
-            if (!writeGroups(writer, groups(desired, directory), outdated, problems)) {
+            if (!writeGroups(writer, groups.update(desired, directory), outdated, problems)) {
                 retryAfter = RETRY_DELAY;
             }
             if (!outdated && !rules.equals(auditedRules)) {
@@ -202,20 +189,36 @@ public final class PolicyReconciler {
         writtenGroups.clear();
     }
 
+    /** Returns the snapshot, which is packed again only if a change can affect it. */
+    private PolicyPacker.Packed pack(
+            PolicyIntent intent, PersistentSortedMap<String, NodeIntent> nodes) {
+        var last = lastPacked;
+        var withPods = intent.podsByNode().keySet();
+        PolicyPacker.Packed packed;
+        if (last != null
+                && last.policies().equals(intent)
+                && nodes.changedKeys(last.nodes()).stream()
+                        .filter(withPods::contains)
+                        .allMatch(name ->
+                                isCloudNode(nodes.get(name), intent)
+                                        == isCloudNode(last.nodes().get(name), intent))) {
+            packed = last.packed();
+        } else {
+            var cloudNodes = new HashSet<>(withPods);
+            cloudNodes.removeIf(name -> !isCloudNode(nodes.get(name), intent));
+            packed = packer.pack(intent, cloudNodes);
+        }
+        lastPacked = new PackedIntent(intent, nodes, packed);
+        return packed;
+    }
+
     /**
-     * Returns the nodes whose pods have the addresses that the intent states. A manifest directory
-     * need not declare these nodes. In Kubernetes, an undeclared node may be a revoked edge, whose
+     * Returns whether a node's pods have the addresses that the intent states. A manifest directory
+     * need not declare such a node. In Kubernetes, an undeclared node may be a revoked edge, whose
      * kubelet chooses the addresses.
      */
-    private static Set<String> cloudNodes(Intent intent) {
-        var names = new HashSet<>(intent.policies().podsByNode().keySet());
-        names.removeIf(name -> {
-            var node = intent.nodes().get(name);
-            return node == null
-                    ? intent.policies().listsAllPods()
-                    : node.roles().contains(Role.EDGE);
-        });
-        return names;
+    private static boolean isCloudNode(@Nullable NodeIntent node, PolicyIntent intent) {
+        return node == null ? !intent.listsAllPods() : !node.roles().contains(Role.EDGE);
     }
 
     private static Desired snapshot(String cluster, PolicyPacker.Packed packed, Instant now) {
@@ -227,40 +230,6 @@ public final class PolicyReconciler {
                 UnsignedRecord.of(PolicyIndex.SCOPE, PolicyIndex.subject(cluster), packed.index())
                         .stamped(packed.index().at(now.getEpochSecond())));
         return new Desired(records, _ -> false, Set.of());
-    }
-
-    /** Returns the desired state of each entity that publishes pods or may have published any. */
-    private SortedMap<EntityId, Group> groups(DesiredState desired, FabricMemberIndex directory) {
-        var intent = desired.intent();
-        var cloud = Objects.requireNonNullElse(intent.fabric().cloud(), CloudNetwork.NONE);
-        var groups = new TreeMap<EntityId, Group>();
-        directory
-                .members()
-                .forEach((name, member) -> {
-                    var subject = new Subject(directory.cluster(), member.uid());
-                    var group =
-                            groups.computeIfAbsent(
-                                    PolicyEntityIds.podsOf(subject),
-                                    _ -> new Group(new TreeMap<>(), new HashSet<>()));
-                    var node = intent.nodes().get(name);
-                    if (!member.wanted()) {
-                        removed.add(subject);
-                    } else if (node == null || !desired.keys().containsKey(name)) {
-                        group.undecided().add(key(subject));
-                    } else if (intent.policies().enabled()
-                            && (node.roles().contains(Role.EDGE)
-                                    || cloud.cni() == CloudNetwork.Cni.SELVEDGE)) {
-                        var pods = intent.policies().podsByNode();
-                        group.pods()
-                                .put(
-                                        subject,
-                                        pods.getOrDefault(name, Collections.emptySortedMap()));
-                        if (removed.remove(subject)) {
-                            returned.add(subject);
-                        }
-                    }
-                });
-        return groups;
     }
 
     /** Returns whether all entities have the desired records. */
@@ -298,7 +267,7 @@ public final class PolicyReconciler {
         var again = new HashSet<String>();
         group.pods()
                 .forEach((node, pods) -> {
-                    if (outdated && keys.contains(key(node))) {
+                    if (outdated && keys.contains(PolicyPodGroups.key(node))) {
                         return;
                     }
                     // The first part is published last, because it states the number of parts.
@@ -315,11 +284,6 @@ public final class PolicyReconciler {
                 records,
                 key -> outdated || group.undecided().contains(key.replaceFirst("#\\d+$", "")),
                 again);
-    }
-
-    /** Returns the key of the first record with the pods of a node. */
-    private static String key(Subject node) {
-        return PublicationState.key(RecordType.NODE_PODS, node);
     }
 
     /** Returns the digests of the switch and, while it is on, of the policies, by title. */

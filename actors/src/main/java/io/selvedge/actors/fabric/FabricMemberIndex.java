@@ -3,7 +3,6 @@
 package io.selvedge.actors.fabric;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
-import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.EntityQuery;
@@ -12,10 +11,15 @@ import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.fabric.FabricState.Founded;
 import io.selvedge.actors.fabric.FabricState.Member;
+import io.selvedge.model.PersistentSortedMap;
+import java.util.Collection;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.pcollections.PSortedMap;
-import org.pcollections.TreePMap;
 
 /**
  * A snapshot of the Fabric entity's directory: the uid of each node, the known Communities and
@@ -36,13 +40,18 @@ public record FabricMemberIndex(
         IntentVersion mandate,
         String digest,
         int size,
-        PSortedMap<String, Member> members,
-        PSortedMap<String, EntityId> named)
+        SortedMap<String, Member> members,
+        SortedMap<String, EntityId> named)
         implements QueryResult {
     /** The empty directory of a fabric that has not been created. */
     public static final FabricMemberIndex EMPTY =
             new FabricMemberIndex(
-                    "", IntentVersion.NONE, "", 0, TreePMap.empty(), TreePMap.empty());
+                    "", IntentVersion.NONE, "", 0, new TreeMap<>(), new TreeMap<>());
+
+    public FabricMemberIndex {
+        members = PersistentSortedMap.copyOf(members);
+        named = PersistentSortedMap.copyOf(named);
+    }
 
     /**
      * A query for the directory page that starts after the given node name and the given key of
@@ -54,6 +63,13 @@ public record FabricMemberIndex(
         /** Requests a page without entries, which suffices for {@link #sameVersionAs}. */
         public static final PageQuery VERSION = new PageQuery("\uffff", "\uffff");
 
+        /** Returns the query for the page that starts with a node, and has only nodes. */
+        public static PageQuery startingAt(String node) {
+            int last = node.length() - 1;
+            var before = node.substring(0, last) + (char) (node.charAt(last) - 1) + VERSION.node();
+            return new PageQuery(before, VERSION.entity());
+        }
+
         @Override
         public Class<FabricMemberIndex> result() {
             return FabricMemberIndex.class;
@@ -64,13 +80,13 @@ public record FabricMemberIndex(
                     Stream.<Map.Entry<String, ?>>concat(
                             state.members().tailMap(node, false).entrySet().stream(),
                             state.named().tailMap(entity, false).entrySet().stream());
-            PSortedMap<String, Member> members = TreePMap.empty();
-            PSortedMap<String, EntityId> named = TreePMap.empty();
+            var members = new TreeMap<String, Member>();
+            var named = new TreeMap<String, EntityId>();
             for (var each : MessageChunks.first(rest.iterator(), PageQuery::size, max)) {
                 if (each.getValue() instanceof Member member) {
-                    members = members.plus(each.getKey(), member);
+                    members.put(each.getKey(), member);
                 } else if (each.getValue() instanceof EntityId id) {
-                    named = named.plus(each.getKey(), id);
+                    named.put(each.getKey(), id);
                 }
             }
             return new FabricMemberIndex(
@@ -105,22 +121,45 @@ public record FabricMemberIndex(
                 && cluster.equals(other.cluster);
     }
 
+    /** Returns whether exactly one intent has been accepted since an earlier directory. */
+    public boolean directlyFollows(FabricMemberIndex earlier) {
+        return cluster.equals(earlier.cluster)
+                && mandate.epoch() == earlier.mandate.epoch()
+                && mandate.revision() == earlier.mandate.revision() + 1;
+    }
+
     /**
-     * Returns this directory as it is after the Fabric entity has accepted a command that changes
-     * no node. The caller must compare the result with the entity's current version.
+     * Returns the entries of this directory and some added entities, with the version of a later
+     * page. The caller must add the pages with the nodes that have changed.
      */
-    public FabricMemberIndex after(FabricCommand.Intend command) {
-        var more = named;
-        for (var entity : command.named()) {
-            more = more.plus(entity.toString(), entity);
+    public FabricMemberIndex advancedTo(FabricMemberIndex later, Set<EntityId> added) {
+        var more = PersistentSortedMap.copyOf(named);
+        for (var entity : added) {
+            more = more.with(entity.toString(), entity);
         }
         return new FabricMemberIndex(
-                cluster,
-                new IntentVersion(mandate.epoch(), mandate.revision() + 1),
-                command.whole() ? command.digest() : "",
-                members.size() + more.size(),
-                members,
-                more);
+                cluster, later.mandate, later.digest, later.size, members, more);
+    }
+
+    /** Returns the entities of one kind that were ever declared, without visiting the others. */
+    public Collection<EntityId> namedOf(EntityKind kind) {
+        var prefix = new EntityId(kind, "").toString();
+        return PersistentSortedMap.withPrefix(PersistentSortedMap.copyOf(named), prefix).values();
+    }
+
+    /** Returns the names of the nodes that differ in an earlier directory. */
+    public List<String> changedMembers(FabricMemberIndex earlier) {
+        return PersistentSortedMap.copyOf(members)
+                .changedKeys(PersistentSortedMap.copyOf(earlier.members));
+    }
+
+    /** Returns the named entities that only this directory or only an earlier directory has. */
+    public List<EntityId> changedEntities(FabricMemberIndex earlier) {
+        return PersistentSortedMap.copyOf(named)
+                .changedKeys(PersistentSortedMap.copyOf(earlier.named))
+                .stream()
+                .map(key -> Objects.requireNonNullElse(named.get(key), earlier.named.get(key)))
+                .toList();
     }
 
     /** Returns whether a Community, service or membership was ever declared. */
@@ -134,14 +173,14 @@ public record FabricMemberIndex(
                 members.isEmpty() ? "" : members.lastKey(), named.isEmpty() ? "" : named.lastKey());
     }
 
-    /** Returns this directory merged with the page that was requested with {@link #next}. */
+    /** Returns this directory merged with a page of the same version. */
     public FabricMemberIndex with(FabricMemberIndex page) {
         return new FabricMemberIndex(
                 cluster,
                 mandate,
                 digest,
                 size,
-                members.plusAll(page.members),
-                named.plusAll(page.named));
+                PersistentSortedMap.copyOf(members).withAll(page.members),
+                PersistentSortedMap.copyOf(named).withAll(page.named));
     }
 }

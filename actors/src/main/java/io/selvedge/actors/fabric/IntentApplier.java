@@ -162,7 +162,9 @@ final class IntentApplier {
     private List<FabricEvent> admissions(
             DecisionBuilder<FabricEvent, FabricState> builder, Founded before, long revision) {
         var taken = new HashSet<String>();
-        before.members().values().forEach(member -> taken.add(member.uid()));
+        if (!before.members().keySet().containsAll(command.admitted().keySet())) {
+            before.members().values().forEach(member -> taken.add(member.uid()));
+        }
         var admissions = new ArrayList<FabricEvent>();
         command.admitted()
                 .forEach((name, requested) -> {

@@ -61,10 +61,7 @@ final class GrantPublisher {
         String name = declared.spec().node().name();
         var registered = RequestsToFabricEntity.keys(declared);
         if (registered == null) {
-            builder.warn(
-                    ("node %s has no registered keys yet; run 'selvedge invite %s'"
-                                    + " to let its host join")
-                            .formatted(name, name));
+            builder.warn(NodeEntity.notJoinedMessage(name));
             return;
         }
         if (RequestsToFabricEntity.isRevoked(declared, registered)) {

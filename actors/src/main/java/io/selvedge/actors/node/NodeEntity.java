@@ -38,6 +38,12 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
         this.signer = signer;
     }
 
+    /** Returns the problem that the entity reports until a host has joined under a node's name. */
+    public static String notJoinedMessage(String name) {
+        return "node %s has no registered keys yet; run 'selvedge invite %s' to let its host join"
+                .formatted(name, name);
+    }
+
     @Override
     public NodeState empty() {
         return new Unknown(Past.NONE);

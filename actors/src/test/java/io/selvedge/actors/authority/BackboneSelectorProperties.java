@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Role;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -14,8 +15,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
@@ -69,6 +73,51 @@ class BackboneSelectorProperties {
         var shuffled = new ArrayList<>(nodes);
         Collections.shuffle(shuffled, new Random(seed + 1));
         assertThat(BackboneSelector.of(shuffled)).isEqualTo(BackboneSelector.of(nodes));
+    }
+
+    /** Some tries have so few public sites that these reach their limit of links. */
+    @Property(tries = 10)
+    void followsChangesWithTheResultOfANewSelection(@ForAll long seed) {
+        var random = new Random(seed);
+        int publicOneIn = random.nextBoolean() ? 3 : 40;
+        var selector = new BackboneSelector();
+        var nodes = PersistentSortedMap.<String, NodeIntent>empty();
+        for (int step = 0; step < 60; step++) {
+            for (int edits = step == 0 ? 100 : random.nextInt(3); edits >= 0; edits--) {
+                var node = edge(random, 120, publicOneIn);
+                nodes = nodes.with(node.name(), random.nextInt(4) == 0 ? null : node);
+            }
+
+            assertThat(selector.update(nodes)).isEqualTo(BackboneSelector.of(nodes.values()));
+        }
+    }
+
+    /** Another selection would replace the backbone tunnels of existing fabrics. */
+    @Example
+    void selectsTheLinksOfEarlierReleases() {
+        var random = new Random(1);
+        var selections = new ArrayList<Map<String, SortedSet<String>>>();
+        for (int publicOneIn : List.of(2, 10, 100)) {
+            var nodes = new TreeMap<String, NodeIntent>();
+            Stream.generate(() -> edge(random, 500, publicOneIn))
+                    .limit(500)
+                    .forEach(node -> nodes.put(node.name(), node));
+            selections.add(BackboneSelector.of(nodes.values()));
+        }
+
+        assertThat(selections.toString().hashCode()).isEqualTo(710577948);
+    }
+
+    private static NodeIntent edge(Random random, int names, int publicOneIn) {
+        return new NodeIntent(
+                "node" + random.nextInt(names),
+                "",
+                new TreeSet<>(Set.of(Role.EDGE)),
+                random.nextInt(4) == 0 ? "" : "site" + random.nextInt(names / 2),
+                "",
+                "",
+                new TreeSet<>(),
+                random.nextInt(publicOneIn) == 0 ? List.of(IpAddress.parse("10.99.1.1")) : List.of());
     }
 
     private static Map<String, Set<String>> linked(

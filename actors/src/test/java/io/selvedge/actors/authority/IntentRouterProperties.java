@@ -4,94 +4,185 @@ package io.selvedge.actors.authority;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.actors.behavior.ReconcilerFixtures;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.fabric.FabricState.Member;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.Role;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Checks that routing only the changed services yields the commands of routing all services. */
+/** Checks that routing only the changed objects yields the commands of routing all objects. */
 class IntentRouterProperties {
-    private static final Intent EMPTY =
-            new Intent(
-                    new Intent.FabricIntent("a", new TreeSet<>(), new TreeSet<>(), new TreeMap<>()),
-                    new TreeMap<>(),
-                    new TreeMap<>());
+    private static final Intent.FabricIntent FABRIC =
+            new Intent.FabricIntent("a", new TreeSet<>(), new TreeSet<>(), new TreeMap<>());
+    private static final int NODES = 8;
 
-    @Property(tries = 10)
+    @Property(tries = 30)
     void cachesDoNotAffectTheCommands(@ForAll long seed) {
         var random = new Random(seed);
         var cache = new IntentRouterCache();
         var acked = new AckedCommandCache();
         var ackedInFull = new AckedCommandCache();
-        var services = PersistentSortedMap.<String, ServiceIntent>empty();
+        var intent = new Intent(FABRIC, new TreeMap<>(), new TreeMap<>());
+        var keys = PersistentSortedMap.<String, NodeKeys>empty();
         var directory = FabricMemberIndex.EMPTY;
-        for (int step = 0; step < 40; step++) {
-            var name = "s" + random.nextInt(4);
-            services =
-                    services.with(
-                            "shop/" + name, random.nextInt(4) == 0 ? null : service(name, random));
-            var intent = EMPTY.withServices(services);
-            var router = new IntentRouter(intent, new TreeMap<>(), new TreeSet<>(), cache);
-            var full = new IntentRouter(intent, new TreeMap<>());
+        for (int step = 0; step < 80; step++) {
+            intent = edit(intent, random);
+            if (random.nextInt(4) == 0) {
+                var pair = FabricFixture.keys(step, 0);
+                keys =
+                        keys.with(
+                                nodeName(random),
+                                random.nextInt(4) == 0
+                                        ? null
+                                        : new NodeKeys(pair.recordKey(), pair.ikeKey()));
+            }
+            var router = new IntentRouter(intent, keys, new TreeSet<>(), cache);
+            var full = new IntentRouter(intent, keys);
+
             var command = intend(router, directory);
             assertThat(command).isEqualTo(intend(full, directory));
-            var before = directory;
-            var named = directory.named();
-            for (var entity : command.named()) {
-                named = named.plus(entity.toString(), entity);
+            if (random.nextInt(10) == 0) {
+                continue; // as if the command was lost
             }
-            directory =
-                    new FabricMemberIndex(
-                            "a",
-                            IntentVersion.NONE,
-                            command.digest(),
-                            named.size(),
-                            directory.members(),
-                            named);
-            if (random.nextBoolean()) {
-                cache.onDirectoryExtended(before, directory);
-                acked.onDirectoryExtended(before, directory, command.named());
-            }
-            if (random.nextInt(20) == 0) {
+
+            directory = apply(command, directory, step);
+            if (random.nextInt(30) == 0) {
                 acked.clear();
                 ackedInFull.clear();
             }
-            // No pass has these nodes, so all services are examined.
-            var unknown = Map.of("unknown", new Subject("a", "unknown"));
-            ackedInFull.onRouted(
-                    new AckedCommandCache.RoutedServices(services, unknown, named, Set.of()));
-
+            ackedInFull.onRouted(AckedCommandCache.RoutedState.NONE);
             var routed = router.route(directory, acked);
-
             assertThat(routed).isEqualTo(full.route(directory, ackedInFull));
             for (var envelope : routed.outgoing()) {
-                if (random.nextInt(5) > 0) {
-                    acked.acknowledge(envelope);
-                    ackedInFull.acknowledge(envelope);
-                }
+                var problems = random.nextInt(5) > 0 ? List.<String>of() : List.of("failed");
+                acked.onReply(envelope, problems);
+                ackedInFull.onReply(envelope, problems);
             }
-            if (random.nextInt(20) == 0) {
+            if (random.nextInt(30) == 0) {
                 directory = FabricMemberIndex.EMPTY; // as after the loss of the journal
             }
         }
     }
 
+    /** The digest is the one that the previous release stored for this state. */
+    @Example
+    void acceptsTheDigestOfEarlierReleasesUntilTheIntentChanges() {
+        var stored = "6eba4ebd424a4bd320523b0abfe50010da8ffe9577413d651deffa5e1e157bc4";
+        var directory =
+                new FabricMemberIndex(
+                        "beijing", new IntentVersion(1, 1), stored, 0, new TreeMap<>(), new TreeMap<>());
+        var fabric = FabricFixture.of(0, 1, 2).community("red", 1, 2);
+
+        assertThat(intend(router(fabric), directory).digest()).isEqualTo(stored);
+        assertThat(router(fabric).isCurrentIn(directory)).isTrue();
+        assertThat(router(fabric.key(1, 1)).isCurrentIn(directory)).isFalse();
+    }
+
+    @Example
+    void digestCoversNodesKeysAndCommunities() {
+        var fabric = FabricFixture.of(0, 1, 2);
+
+        assertThat(
+                        Stream.of(
+                                        fabric,
+                                        fabric.key(1, 1),
+                                        fabric.unregistered(2),
+                                        FabricFixture.of(0, 1),
+                                        fabric.community("red", 1),
+                                        fabric.community("red", 2))
+                                .map(each -> intend(router(each), FabricMemberIndex.EMPTY).digest()))
+                .doesNotHaveDuplicates();
+    }
+
+    private static IntentRouter router(FabricFixture fabric) {
+        var desired = ReconcilerFixtures.desiredState(fabric);
+        return new IntentRouter(desired.intent(), desired.keys());
+    }
+
     private static FabricCommand.Intend intend(IntentRouter router, FabricMemberIndex directory) {
         var commands = router.fabricCommands(directory, new TreeSet<>(), Bytes.of(new byte[32]));
         return (FabricCommand.Intend) commands.outgoing().getFirst().command();
+    }
+
+    /** Returns the directory after the Fabric entity has accepted a command. */
+    private static FabricMemberIndex apply(
+            FabricCommand.Intend command, FabricMemberIndex directory, int revision) {
+        var members = new TreeMap<>(directory.members());
+        for (var name : command.dismissed()) {
+            members.computeIfPresent(
+                    name, (_, member) -> new Member(member.uid(), false, member.revision()));
+        }
+        command.admitted()
+                .forEach((name, uid) ->
+                        members.merge(
+                                name,
+                                new Member(uid.isEmpty() ? name + revision : uid, true, revision),
+                                (known, _) -> new Member(known.uid(), true, revision)));
+        var named = new TreeMap<>(directory.named());
+        command.named().forEach(entity -> named.put(entity.toString(), entity));
+        return new FabricMemberIndex(
+                "a",
+                IntentVersion.NONE,
+                command.digest(),
+                members.size() + named.size(),
+                members,
+                named);
+    }
+
+    private static Intent edit(Intent intent, Random random) {
+        var nodes = PersistentSortedMap.copyOf(intent.nodes());
+        var communities = PersistentSortedMap.copyOf(intent.communities());
+        var services = PersistentSortedMap.copyOf(intent.services());
+        boolean deletes = random.nextInt(4) == 0;
+        var name = "x" + random.nextInt(3);
+        switch (random.nextInt(4)) {
+            case 0 -> services = services.with("shop/" + name, deletes ? null : service(name, random));
+            case 1 -> {
+                var members = new TreeSet<String>();
+                random.ints(random.nextInt(4)).forEach(_ -> members.add("a." + nodeName(random)));
+                communities =
+                        communities.with(
+                                name, deletes ? null : new Intent.CommunityIntent(name, members));
+            }
+            default -> {
+                var node = node(random);
+                nodes = nodes.with(node.name(), deletes ? null : node);
+            }
+        }
+        return new Intent(FABRIC, nodes, communities, services);
+    }
+
+    private static String nodeName(Random random) {
+        return "node" + random.nextInt(NODES);
+    }
+
+    private static Intent.NodeIntent node(Random random) {
+        return new Intent.NodeIntent(
+                nodeName(random),
+                random.nextInt(3) == 0 ? "uid" + random.nextInt(3) : "",
+                new TreeSet<>(List.of(Role.EDGE)),
+                "site" + random.nextInt(5),
+                "zone" + random.nextInt(2),
+                "",
+                new TreeSet<>(),
+                random.nextBoolean() ? List.of(IpAddress.parse("192.0.2.1")) : List.of());
     }
 
     /** Returns a service that is sometimes large enough to be split. */
@@ -101,6 +192,6 @@ class IntentRouterProperties {
             pods.add(new ServiceSpec.Pod(null, "pod" + i, IpAddress.parse("10.0.0." + i), null));
         }
         return new ServiceIntent(
-                ServiceSpec.tombstone("shop", name), new TreeMap<>(Map.of("", pods)));
+                ServiceSpec.tombstone("shop", name), new TreeMap<>(Map.of(nodeName(random), pods)));
     }
 }

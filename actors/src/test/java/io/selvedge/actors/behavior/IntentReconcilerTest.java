@@ -15,6 +15,7 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.model.Intent;
@@ -153,7 +154,6 @@ class IntentReconcilerTest {
         assertThat(servicesWithPods()).containsExactly("desk", "new");
     }
 
-    /** The names still cost a little, because the digest of the intent covers all of them. */
     @Test
     void doesNotExamineOtherServicesWhenServiceIsCreated() throws Exception {
         var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
@@ -174,7 +174,7 @@ class IntentReconcilerTest {
 
         assertThat((threads.getCurrentThreadAllocatedBytes() - before) / count)
                 .as("allocated bytes per existing Service")
-                .isLessThan(1_500);
+                .isLessThan(500);
     }
 
     private List<String> servicesWithPods() throws Exception {
@@ -236,6 +236,39 @@ class IntentReconcilerTest {
                 .filteredOn(NodeEvent.Removed.class::isInstance)
                 .extracting(event -> ((NodeEvent.Removed) event).why())
                 .containsExactly(reason);
+    }
+
+    /** With Kubernetes, every cloud node reads the same change, and only one sends it first. */
+    @Test
+    void sendsOnlyTheChangeThatAnotherReconcilerHasSentFirst() throws Exception {
+        reconciler.reconcile(ReconcilerFixtures.desiredState(FABRIC));
+        var grown =
+                ReconcilerFixtures.desiredState(
+                        FabricFixture.of(0, 1, 2, 3, 4).community("red", 1, 2));
+        new IntentReconciler(new InMemoryEntityClient(authority), "beijing", new Random(3))
+                .reconcile(grown);
+        entities.recipients.clear();
+        entities.directoryEntries = 0;
+
+        reconciler.reconcile(grown);
+
+        var uid = authority.directory().orElseThrow().members().get("node4").uid();
+        assertThat(entities.recipients)
+                .filteredOn(entity -> entity.kind() != EntityKind.CLUSTER)
+                .containsExactly(new EntityId(EntityKind.NODE, "beijing/" + uid));
+        assertThat(entities.directoryEntries).isOne();
+    }
+
+    @Test
+    void reportsNodeWithoutKeysWithoutSendingItsCommandAgain() throws Exception {
+        var waiting = ReconcilerFixtures.desiredState(FABRIC.unregistered(3));
+        reconciler.reconcile(waiting);
+        entities.recipients.clear();
+
+        assertThat(reconciler.reconcile(waiting))
+                .containsExactly(NodeEntity.notJoinedMessage("node3"));
+        assertThat(entities.recipients).extracting(EntityId::kind).containsOnly(EntityKind.CLUSTER);
+        assertThat(reconciler.reconcile(ReconcilerFixtures.desiredState(FABRIC))).isEmpty();
     }
 
     @Test

@@ -2,11 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
+import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.model.Digests;
+import io.selvedge.model.PersistentSortedMap;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
-import java.util.Map;
 import java.util.Objects;
+import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,16 +18,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChangeIdGenerator {
     private @Nullable String manifestHash;
-    private Map<String, ?> keys = Map.of();
+    private PersistentSortedMap<String, NodeKeys> keys = PersistentSortedMap.empty();
     private @Nullable String lastId;
 
-    @Nullable String idFor(@Nullable String manifestHash, Map<String, ?> keys) {
+    @Nullable String idFor(@Nullable String manifestHash, SortedMap<String, NodeKeys> registered) {
+        var keys = PersistentSortedMap.copyOf(registered);
         if (lastId == null || !Objects.equals(manifestHash, this.manifestHash)) {
             lastId = manifestHash;
         } else if (!keys.equals(this.keys)) {
             var digest =
                     Digests.sha256()
-                            .digest((lastId + keys.keySet()).getBytes(StandardCharsets.UTF_8));
+                            .digest((lastId + keys.changedKeys(this.keys)).getBytes(StandardCharsets.UTF_8));
             lastId = HexFormat.of().formatHex(digest, 0, 8);
         }
         this.manifestHash = manifestHash;

@@ -351,7 +351,10 @@ final class IntentController implements AutoCloseable {
                         planned,
                         registered.byNode(),
                         registered.revoked(),
-                        loader.reservedCidrs().withRoutes(UsedHostPrefixes.read()));
+                        // The routes matter only until the fabric CIDR has been chosen.
+                        lossCheck.fabricCidr() == null
+                                ? loader.reservedCidrs().withRoutes(UsedHostPrefixes.read())
+                                : new TreeSet<>());
         unfulfilled = reconciler.reconcile(state);
         boolean policiesDelivered =
                 policies.publish(state, loader.isSourceUnreadable(), loader.unconfirmedKeys());
@@ -443,9 +446,8 @@ final class IntentController implements AutoCloseable {
         }
         var progress = new Progress(pendingId, deliveredId, deliveredHash, List.copyOf(now));
         if (!progress.equals(lastProgress)) {
-            now.stream()
-                    .filter(problem -> !lastProgress.problems().contains(problem))
-                    .forEach(LOG::warn);
+            lastProgress.problems().forEach(now::remove);
+            now.forEach(LOG::warn);
             lastProgress = progress;
             listener.accept(progress);
         }

@@ -7,11 +7,13 @@ import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.ImmutableFields;
+import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSource;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.ManifestErrorSummary;
 import io.selvedge.intent.ReservedCidrs;
+import io.selvedge.intent.UnknownNodeIndex;
 import io.selvedge.intent.directory.DirectoryIntentSource;
 import io.selvedge.intent.kubernetes.ClusterVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
@@ -42,6 +44,7 @@ final class IntentLoader implements AutoCloseable {
     private final EffectiveIntentBuilder effectiveIntent;
     private final IntentSource source;
     private final String sourceName;
+    private final UnknownNodeIndex unknownNodeIndex = new UnknownNodeIndex();
     private volatile @Nullable DeclaredObjects declared;
 
     /** The last snapshot of the source, until it has been assembled into an intent. */
@@ -171,7 +174,7 @@ final class IntentLoader implements AutoCloseable {
 
     private void accept(IntentResult.Loaded loaded) {
         intent = loaded.intent();
-        unknownNodes = loaded.good().unknownNodes();
+        unknownNodes = unknownNodeIndex.namesIn(loaded.good());
         reservedCidrs = new ReservedCidrs(loaded.good());
         accepted = loaded.good();
         acceptedHash = effectiveIntent.id(accepted);
@@ -213,7 +216,7 @@ final class IntentLoader implements AutoCloseable {
     boolean declaresNode(String name) {
         var key = DeclaredObject.key("Node", name);
         return declared instanceof DeclaredObjects.Snapshot whole
-                && whole.declarations().stream().anyMatch(each -> each.key().equals(key));
+                && whole.byTitle(IntentKind.NODE).containsKey(key);
     }
 
     /** Returns whether the source of the intent certainly has no Cluster with the given name. */

@@ -5,8 +5,10 @@ package io.selvedge.imports;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.Intent.ServiceIntent;
+import io.selvedge.model.InvertedIndex;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.ServiceSpec;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -37,6 +39,19 @@ public final class DerivedServiceAllocator {
     private final Set<String> unconfirmed = new HashSet<>();
 
     private final SortedSet<String> problems = new TreeSet<>();
+    private final InvertedIndex<IpAddress, ServiceIntent> declaredByAddress =
+            new InvertedIndex<>(service -> service.spec().clusterIps());
+
+    private record UsedAddresses(Set<IpAddress> declared, Set<IpAddress> derived) {
+        boolean contains(IpAddress address) {
+            return declared.contains(address) || derived.contains(address);
+        }
+
+        /** Gives an address to a derived Service, and returns false if it is already used. */
+        boolean add(IpAddress address) {
+            return !declared.contains(address) && derived.add(address);
+        }
+    }
 
     /**
      * The derived Services that should exist.
@@ -73,8 +88,10 @@ public final class DerivedServiceAllocator {
         if (allocated.isEmpty() && requested.isEmpty()) {
             return declared;
         }
-        var used = new HashSet<IpAddress>();
-        declared.values().forEach(each -> used.addAll(each.spec().clusterIps()));
+        var used =
+                new UsedAddresses(
+                        declaredByAddress.terms(PersistentSortedMap.copyOf(declared)),
+                        new HashSet<>());
         allocated.replaceAll((_, spec) -> withUsableAddresses(spec, cidrs, used));
         for (var service : request.services()) {
             if (declared.containsKey(service.id())) {
@@ -87,9 +104,9 @@ public final class DerivedServiceAllocator {
             }
         }
         allocated.values().removeIf(spec -> spec.clusterIps().isEmpty());
-        var all = new TreeMap<>(declared);
-        allocated.forEach((id, spec) -> all.put(id, new ServiceIntent(spec, new TreeMap<>())));
-        return all;
+        var derived = new TreeMap<String, ServiceIntent>();
+        allocated.forEach((id, spec) -> derived.put(id, new ServiceIntent(spec, new TreeMap<>())));
+        return PersistentSortedMap.copyOf(declared).withAll(derived);
     }
 
     /** Returns the problems of the last call to {@link #addTo}. */
@@ -98,7 +115,7 @@ public final class DerivedServiceAllocator {
     }
 
     private static ServiceSpec withUsableAddresses(
-            ServiceSpec spec, Collection<Cidr> cidrs, Set<IpAddress> used) {
+            ServiceSpec spec, Collection<Cidr> cidrs, UsedAddresses used) {
         var usable = new ArrayList<IpAddress>();
         for (var address : spec.clusterIps()) {
             if (cidrs.stream().anyMatch(cidr -> cidr.contains(address)) && used.add(address)) {
@@ -109,7 +126,7 @@ public final class DerivedServiceAllocator {
     }
 
     private List<IpAddress> addresses(
-            DerivedService service, Collection<Cidr> cidrs, Set<IpAddress> used) {
+            DerivedService service, Collection<Cidr> cidrs, UsedAddresses used) {
         var before = allocated.get(service.id());
         var current = before == null ? List.<IpAddress>of() : before.clusterIps();
         var addresses = new ArrayList<IpAddress>();
@@ -137,7 +154,7 @@ public final class DerivedServiceAllocator {
      * gets its previous address, and a freed address is rarely reused while clients cache it.
      */
     private static Optional<IpAddress> freeAddress(
-            String id, IpFamily family, Collection<Cidr> cidrs, Set<IpAddress> used) {
+            String id, IpFamily family, Collection<Cidr> cidrs, UsedAddresses used) {
         for (var cidr : cidrs) {
             int bits = Math.min(cidr.base().bits() - cidr.length(), MAX_HOST_BITS);
             if (IpFamily.of(cidr.base()) == family && bits >= 2) {

@@ -5,6 +5,7 @@ package io.selvedge.intent;
 import io.selvedge.model.PersistentSortedMap;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,19 @@ public sealed interface DeclaredObjects {
         /** Returns the declarations of some kinds. Visits no others if they are indexed. */
         public List<DeclaredObject> ofKinds(List<IntentKind> kinds) {
             return kinds.stream().map(IntentKind::keyPrefix).flatMap(this::withPrefix).toList();
+        }
+
+        /**
+         * Returns the declarations of one kind by their titles, in logarithmic time if they are
+         * indexed. Of two declarations with the same title, only the first is included.
+         */
+        public PersistentSortedMap<String, DeclaredObject> byTitle(IntentKind kind) {
+            if (declarations instanceof IndexedDeclarations indexed) {
+                return PersistentSortedMap.withPrefix(indexed.byTitle(), kind.keyPrefix());
+            }
+            var own = new TreeMap<String, DeclaredObject>();
+            withPrefix(kind.keyPrefix()).forEach(each -> own.putIfAbsent(each.title(), each));
+            return PersistentSortedMap.copyOf(own);
         }
 
         private Stream<DeclaredObject> withPrefix(String prefix) {
@@ -87,9 +101,14 @@ public sealed interface DeclaredObjects {
          */
         Snapshot part(boolean forPolicies) {
             return new Snapshot(
-                    declarations.stream()
-                            .filter(each -> each.isForPolicies() == forPolicies)
-                            .toList(),
+                    forPolicies && declarations instanceof IndexedDeclarations
+                            ? ofKinds(
+                                    Stream.of(IntentKind.values())
+                                            .filter(IntentKind::isForPolicies)
+                                            .toList())
+                            : declarations.stream()
+                                    .filter(each -> each.isForPolicies() == forPolicies)
+                                    .toList(),
                     rejections.stream()
                             .filter(each ->
                                     each.key().isEmpty()

@@ -8,6 +8,7 @@ import io.selvedge.intent.DeclaredObject.OfLab;
 import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.intent.DeclaredObject.OfPolicy;
 import io.selvedge.intent.LastGoodObjects.AcceptedObject;
+import io.selvedge.model.PersistentSortedMap;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -315,8 +316,7 @@ final class EffectiveManifestObjects {
 
     /** Returns the effective objects together with the objects of other kinds. */
     LastGoodObjects toLastGood(LastGoodObjects others) {
-        var all = new TreeMap<>(effective);
-        all.putAll(others.objects());
-        return new LastGoodObjects(all, others.hosts());
+        return new LastGoodObjects(
+                PersistentSortedMap.copyOf(others.objects()).withAll(effective), others.hosts());
     }
 }

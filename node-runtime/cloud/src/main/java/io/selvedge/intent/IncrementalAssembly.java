@@ -9,14 +9,12 @@ import io.selvedge.intent.DeclaredObject.OfService;
 import io.selvedge.intent.DeclaredObject.OfServiceExport;
 import io.selvedge.intent.LastGoodObjects.AcceptedObject;
 import io.selvedge.model.Intent.ServiceIntent;
+import io.selvedge.model.InvertedIndex;
 import io.selvedge.model.MemoizingCache;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.ServiceSpec;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
@@ -25,9 +23,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Updates an assembled intent when Services, EndpointSlices, ServiceExports or the objects for
- * network policies change. Only the affected Services are assembled again. Any change that could
- * affect another object is left to the {@link IntentAssembler}, whose result is always the same as
+ * Updates an assembled intent when Nodes, Communities, Services, EndpointSlices, ServiceExports or
+ * the objects for network policies change. Only the affected objects are assembled again. Any change
+ * that conflicts with another object or affects the whole fabric is left to the {@link IntentAssembler}, whose result is always the same as
  * that of this class. Not thread-safe.
  */
 final class IncrementalAssembly {
@@ -37,13 +35,14 @@ final class IncrementalAssembly {
     private IntentResult.Loaded withoutPolicies;
     private IntentResult.Loaded result;
 
-    /** The keys of each Service's EndpointSlices. The first update fills both indexes. */
-    private final Map<String, Set<String>> slices = new HashMap<>();
+    private @Nullable IncrementalTopology topology;
 
-    /** The cluster IPs and node ports of all Services. */
-    private final Set<Object> claimed = new HashSet<>();
-
-    private boolean isIndexed;
+    private final InvertedIndex<String, AcceptedObject> slicesByService =
+            new InvertedIndex<>(slice -> List.of(serviceOf(slice.declaration())));
+    private final InvertedIndex<String, AcceptedObject> slicesByNode =
+            new InvertedIndex<>(slice -> ((OfEndpoints) slice.declaration()).podsByNode().keySet());
+    private final InvertedIndex<String, AcceptedObject> servicesByClaim =
+            new InvertedIndex<>(service -> claims(service.declaration()));
 
     /** One assembled Service, which is null if the intent omits it, and its warnings. */
     private record OneService(@Nullable ServiceIntent intent, Set<ManifestError> errors) {}
@@ -76,21 +75,34 @@ final class IncrementalAssembly {
         }
         boolean policiesChanged = !now.rejections().equals(read.rejections());
         var good = withoutPolicies.good();
+        var topologyKeys = new ArrayList<String>();
         for (var key : current.byTitle().changedKeys(earlier.byTitle())) {
             var declared = current.byTitle().get(key);
             if (IntentKind.isPolicyKey(key)) {
                 policiesChanged = true;
-            } else if (!IntentKind.isServiceKey(key) || (declared == null && mayFallBack(key))) {
-                return null;
-            } else if (declared == null) {
-                good = good.withObject(key, null);
-            } else {
-                good =
-                        good.withObject(
-                                key, new AcceptedObject(declared.location().file(), declared));
+                continue;
             }
+            if (IntentKind.isNodeOrCommunityKey(key)) {
+                topologyKeys.add(key);
+                policiesChanged |= affectsPods(declared, earlier.withTitle(key));
+            } else if (!IntentKind.isServiceKey(key)) {
+                return null;
+            }
+            if (declared == null && mayFallBack(key)) {
+                return null;
+            }
+            good =
+                    good.withObject(
+                            key,
+                            declared == null
+                                    ? null
+                                    : new AcceptedObject(declared.location().file(), declared));
         }
-        var next = updateServices(good);
+        var withTopology =
+                topologyKeys.isEmpty()
+                        ? withoutPolicies
+                        : topology().update(topologyKeys, withoutPolicies, good);
+        var next = withTopology == null ? null : updateServices(withTopology, good);
         if (next == null) {
             return null;
         }
@@ -101,6 +113,22 @@ final class IncrementalAssembly {
         withoutPolicies = next;
         read = now;
         return result;
+    }
+
+    private IncrementalTopology topology() {
+        if (topology == null) {
+            topology = new IncrementalTopology(source, fabric(), read, withoutPolicies.good());
+        }
+        return topology;
+    }
+
+    /** Returns whether a Node with Pods is added or removed. A directory warns if it is missing. */
+    private boolean affectsPods(@Nullable DeclaredObject now, @Nullable DeclaredObject before) {
+        var declared = result.intent().policies();
+        return (now == null || before == null)
+                && !declared.listsAllPods()
+                && (now == null ? before : now) instanceof OfNode node
+                && declared.podsByNode().containsKey(node.node().name());
     }
 
     private static List<DeclaredObjects.Rejection> otherRejections(DeclaredObjects.Snapshot all) {
@@ -127,54 +155,77 @@ final class IncrementalAssembly {
                 next.intent().withPolicies(result.intent().policies()), List.copyOf(errors), good);
     }
 
-    /** Returns the result without policies for the given objects, or null if it is unknown. */
-    private IntentResult.@Nullable Loaded updateServices(LastGoodObjects good) {
+    /**
+     * Returns the result without policies for the given objects, or null if it is unknown.
+     *
+     * @param partial the result in which only the Services are still outdated
+     */
+    private IntentResult.@Nullable Loaded updateServices(
+            IntentResult.Loaded partial, LastGoodObjects good) {
         var old = withoutPolicies.good();
-        if (!isIndexed) {
-            old.ofKinds(List.of(IntentKind.SERVICE, IntentKind.ENDPOINTS)).forEach(this::index);
-            isIndexed = true;
+        var affected = new TreeSet<String>();
+        for (var key : good.changedKeys(old)) {
+            var versions = Stream.of(old, good).flatMap(all -> Stream.ofNullable(all.get(key)));
+            if (IntentKind.isServiceKey(key)) {
+                for (var object : versions.toList()) {
+                    if (affectsOthers(object)) {
+                        return null;
+                    }
+                    affected.add(serviceOf(object));
+                }
+                if (hasConflict(good.get(key), good)) {
+                    return null;
+                }
+            } else if (versions.findFirst().orElse(null) instanceof OfNode node
+                    && !endpointInputs(old.get(key)).equals(endpointInputs(good.get(key)))) {
+                slicesByNode.keys(good.ofKind(IntentKind.ENDPOINTS), node.node().name()).stream()
+                        .map(slice -> serviceOf(Objects.requireNonNull(good.get(slice))))
+                        .forEach(affected::add);
+            }
         }
-        var keys = good.changedKeys(old);
-        var removed = keys.stream().flatMap(key -> Stream.ofNullable(old.get(key))).toList();
-        var added = keys.stream().flatMap(key -> Stream.ofNullable(good.get(key))).toList();
+        if (affected.contains(ServiceSpec.API_SERVER)) {
+            return null; // The API servers are in the fabric's settings.
+        }
         var before = new TreeMap<String, OneService>();
-        for (var object : Stream.concat(removed.stream(), added.stream()).toList()) {
-            if (affectsOthers(object)) {
-                return null;
-            }
-            before.computeIfAbsent(serviceOf(object), id -> assemble(id, old));
-        }
-        removed.forEach(this::unindex);
-        for (var object : added) {
-            if (!index(object)) {
-                return null;
-            }
-        }
-        var services = PersistentSortedMap.copyOf(withoutPolicies.intent().services());
-        var errors = new TreeSet<>(withoutPolicies.errors());
+        affected.forEach(id -> before.put(id, assemble(id, old)));
+        var services = PersistentSortedMap.copyOf(partial.intent().services());
+        var errors = new TreeSet<>(partial.errors());
         for (var entry : before.entrySet()) {
-            var id = entry.getKey();
-            var earlier = entry.getValue().errors();
-            var now = assemble(id, good);
-            services = services.with(id, now.intent());
-            // An error in both sets may be a part of a summary, which must remain as it is.
-            earlier.stream().filter(each -> !now.errors().contains(each)).forEach(errors::remove);
-            now.errors().stream().filter(each -> !earlier.contains(each)).forEach(errors::add);
+            var now = assemble(entry.getKey(), good);
+            services = services.with(entry.getKey(), now.intent());
+            replaceErrors(errors, entry.getValue().errors(), now.errors());
         }
         return new IntentResult.Loaded(
-                withoutPolicies.intent().withServices(services), List.copyOf(errors), good);
+                partial.intent().withServices(services), List.copyOf(errors), good);
     }
 
     /**
-     * Returns whether an object matters beyond its Service: the API servers are in the fabric's
-     * settings, external addresses compete, and all Services outside the CIDRs share one error.
+     * Applies the difference between the errors of two versions of a few objects to the errors of
+     * all objects. An error of both versions may result from the absence of the other objects, or
+     * may be a part of a summary, so it is neither added nor removed.
+     */
+    static void replaceErrors(
+            Set<ManifestError> all, Set<ManifestError> before, Set<ManifestError> now) {
+        before.stream().filter(each -> !now.contains(each)).forEach(all::remove);
+        now.stream().filter(each -> !before.contains(each)).forEach(all::add);
+    }
+
+    /** Returns the properties of a Node on which the endpoints on that node depend. */
+    private static List<Object> endpointInputs(@Nullable DeclaredObject object) {
+        return object instanceof OfNode(var node, _, _, _, _, _)
+                ? List.of(node.zone(), node.publicAddresses(), node.cloudAccess().addresses())
+                : List.of();
+    }
+
+    /**
+     * Returns whether an object matters beyond its Service: external addresses compete, and all
+     * Services outside the CIDRs share one error.
      */
     private boolean affectsOthers(DeclaredObject object) {
-        return serviceOf(object).equals(ServiceSpec.API_SERVER)
-                || (object instanceof OfService service
-                        && (service.spec().options().exposure() != null
-                                || !service.spec().clusterIps().stream()
-                                        .allMatch(new FabricCidrCheck(fabric())::isInServiceCidr)));
+        return object instanceof OfService service
+                && (service.spec().options().exposure() != null
+                        || !service.spec().clusterIps().stream()
+                                .allMatch(new FabricCidrCheck(fabric())::isInServiceCidr));
     }
 
     private static String serviceOf(DeclaredObject object) {
@@ -186,27 +237,18 @@ final class IncrementalAssembly {
         };
     }
 
-    /** Adds an object to the indexes, and returns false if it conflicts with another object. */
-    private boolean index(DeclaredObject object) {
-        if (object instanceof OfEndpoints slice) {
-            slices.computeIfAbsent(slice.service(), _ -> HashSet.newHashSet(1)).add(slice.key());
-        }
-        return claims(object).stream().allMatch(claimed::add);
+    /** Returns whether a cluster IP or node port of an object is used twice. */
+    private boolean hasConflict(@Nullable DeclaredObject object, LastGoodObjects good) {
+        var claims = claims(object);
+        var services = good.ofKind(IntentKind.SERVICE);
+        return Set.copyOf(claims).size() < claims.size()
+                || claims.stream().anyMatch(each -> servicesByClaim.keys(services, each).size() > 1);
     }
 
-    private void unindex(DeclaredObject object) {
-        if (object instanceof OfEndpoints slice) {
-            slices.computeIfPresent(
-                    slice.service(),
-                    (_, keys) -> keys.remove(slice.key()) && keys.isEmpty() ? null : keys);
-        }
-        claims(object).forEach(claimed::remove);
-    }
-
-    private static List<Object> claims(DeclaredObject object) {
-        var claims = new ArrayList<Object>();
+    private static List<String> claims(@Nullable DeclaredObject object) {
+        var claims = new ArrayList<String>();
         if (object instanceof OfService service) {
-            service.clusterIps().forEach(address -> claims.add(address.value()));
+            service.clusterIps().forEach(address -> claims.add(address.value().toString()));
             service.spec().ports().stream()
                     .filter(port -> port.nodePort() != 0)
                     .forEach(port -> claims.add(port.protocol() + port.nodePort()));
@@ -214,9 +256,8 @@ final class IncrementalAssembly {
         return claims;
     }
 
-    /** Assembles one Service from the objects that the indexes currently describe. */
     private OneService assemble(String id, LastGoodObjects good) {
-        var keys = new ArrayList<>(slices.getOrDefault(id, Set.of()));
+        var keys = new ArrayList<>(slicesByService.keys(good.ofKind(IntentKind.ENDPOINTS), id));
         keys.add(DeclaredObject.key("Service", id));
         keys.add(DeclaredObject.key("ServiceExport", id));
         var own = keys.stream().flatMap(key -> Stream.ofNullable(good.get(key))).toList();
@@ -224,7 +265,11 @@ final class IncrementalAssembly {
                 new EffectiveManifestObjects(
                         new DeclaredObjects.Snapshot(own, List.of()), LastGoodObjects.EMPTY);
         var assembler =
-                new ServiceSetAssembler(objects, fabric(), this::node, new MemoizingCache<>());
+                new ServiceSetAssembler(
+                        objects,
+                        fabric(),
+                        name -> (OfNode) good.get(DeclaredObject.key("Node", name)),
+                        new MemoizingCache<>());
         var services = assembler.assemble();
         services.replaceAll(this::withCheckedExposure);
         assembler.limitSizes(services);
@@ -244,9 +289,5 @@ final class IncrementalAssembly {
     private OfFabric fabric() {
         return (OfFabric)
                 Objects.requireNonNull(withoutPolicies.good().get(EffectiveManifestObjects.FABRIC));
-    }
-
-    private @Nullable OfNode node(String name) {
-        return (OfNode) withoutPolicies.good().get(DeclaredObject.key("Node", name));
     }
 }

@@ -6,6 +6,7 @@ import io.selvedge.model.PersistentSortedMap;
 import java.util.AbstractList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,16 @@ public final class IndexedDeclarations extends AbstractList<DeclaredObject> {
     /** Returns the list without the declaration that has the given title. */
     public IndexedDeclarations without(String title) {
         return new IndexedDeclarations(byTitle.with(title, null));
+    }
+
+    /** Returns the list with the declaration of each title set, or removed if it is null. */
+    public IndexedDeclarations withChanges(Map<String, @Nullable DeclaredObject> changes) {
+        return new IndexedDeclarations(byTitle.withAll(changes));
+    }
+
+    /** Returns the declaration that has the given title, or null if there is none. */
+    public @Nullable DeclaredObject withTitle(String title) {
+        return byTitle.get(title);
     }
 
     PersistentSortedMap<String, DeclaredObject> byTitle() {

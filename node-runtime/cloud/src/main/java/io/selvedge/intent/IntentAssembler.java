@@ -54,9 +54,9 @@ public final class IntentAssembler {
     private boolean hasServiceConflicts;
 
     /**
-     * Caches the last assembly. A change of Services in an indexed source visits only those
-     * Services, a pod change skips all objects that are not for network policies, and other changes
-     * reuse the unchanged services. Not thread-safe.
+     * Caches the last assembly. A change of Nodes, Communities or Services in an indexed source
+     * visits only the affected objects, a pod change skips all objects that are not for network
+     * policies, and other changes reuse the unchanged services. Not thread-safe.
      */
     public static final class Cache {
         private final MemoizingCache<ServiceAssembler.Inputs, ServiceIntent> services =
@@ -119,6 +119,26 @@ public final class IntentAssembler {
         return result;
     }
 
+    /**
+     * Assembles a few objects that include the Fabric, and returns null if any is rejected.
+     *
+     * @param last the last valid versions of the same objects
+     */
+    static IntentResult.@Nullable Loaded assembleSubset(
+            String source, LastGoodObjects subset, LastGoodObjects last) {
+        var declarations =
+                subset.objects().values().stream()
+                        .map(LastGoodObjects.AcceptedObject::declaration)
+                        .toList();
+        var read = new DeclaredObjects.Snapshot(declarations, List.of());
+        return assembleWithoutPolicies(source, read, last, new Cache()).result()
+                                instanceof IntentResult.Loaded loaded
+                        && loaded.good().ofKinds(IntentKind.topologyKinds())
+                                .equals(subset.ofKinds(IntentKind.topologyKinds()))
+                ? loaded
+                : null;
+    }
+
     private static Assembly assembleWithoutPolicies(
             String source, DeclaredObjects.Snapshot read, LastGoodObjects last, Cache cache) {
         var objects = new EffectiveManifestObjects(source, read, last);
@@ -141,7 +161,9 @@ public final class IntentAssembler {
                 result,
                 !assembler.hasServiceConflicts
                         && result instanceof IntentResult.Loaded(_, _, var good)
-                        && good.changedKeys(last).stream().allMatch(IntentKind::isServiceKey));
+                        && (objects.rejectionCount() == 0
+                                || good.changedKeys(last).stream()
+                                        .allMatch(IntentKind::isServiceKey)));
     }
 
     private void check(OfFabric fabric) {

@@ -151,6 +151,11 @@ public enum IntentKind implements ApiKind {
                 || key.startsWith(SERVICE_EXPORT.keyPrefix);
     }
 
+    /** Returns whether a {@link DeclaredObject#key} is of a Node or a Community. */
+    public static boolean isNodeOrCommunityKey(String key) {
+        return key.startsWith(NODE.keyPrefix) || key.startsWith(COMMUNITY.keyPrefix);
+    }
+
     /** Returns the text with which the keys and titles of all objects of this kind start. */
     String keyPrefix() {
         return keyPrefix;

@@ -4,10 +4,7 @@ package io.selvedge.intent;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
-import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +23,7 @@ public record LastGoodObjects(
 
     public LastGoodObjects {
         objects = PersistentSortedMap.copyOf(objects);
-        hosts = Collections.unmodifiableSortedMap(new TreeMap<>(hosts));
+        hosts = PersistentSortedMap.copyOf(hosts);
     }
 
     /**
@@ -46,13 +43,12 @@ public record LastGoodObjects(
      * other objects.
      */
     public LastGoodObjects part(boolean forPolicies) {
-        // Most objects are pods, so the few other objects are the ones to insert or remove.
-        var part = forPolicies ? new TreeMap<>(objects) : new TreeMap<String, AcceptedObject>();
-        objects.forEach((key, object) -> {
-            if (!object.declaration().isForPolicies()) {
-                part.compute(key, (_, _) -> forPolicies ? null : object);
+        var part = new TreeMap<String, AcceptedObject>();
+        for (var kind : IntentKind.values()) {
+            if (kind.isForPolicies() == forPolicies) {
+                part.putAll(ofKind(kind));
             }
-        });
+        }
         return new LastGoodObjects(part, hosts);
     }
 
@@ -71,9 +67,14 @@ public record LastGoodObjects(
     /** Returns the declarations of some kinds, without visiting the others. */
     public List<DeclaredObject> ofKinds(List<IntentKind> kinds) {
         return kinds.stream()
-                .flatMap(kind -> PersistentSortedMap.withPrefix(index(), kind.keyPrefix()).values().stream())
+                .flatMap(kind -> ofKind(kind).values().stream())
                 .map(AcceptedObject::declaration)
                 .toList();
+    }
+
+    /** Returns the objects of one kind by their keys, in logarithmic time. */
+    public PersistentSortedMap<String, AcceptedObject> ofKind(IntentKind kind) {
+        return PersistentSortedMap.withPrefix(index(), kind.keyPrefix());
     }
 
     /** Returns the declaration with the given key, or null if there is none. */
@@ -84,17 +85,6 @@ public record LastGoodObjects(
 
     private PersistentSortedMap<String, AcceptedObject> index() {
         return PersistentSortedMap.copyOf(objects);
-    }
-
-    /** Returns the names of the Nodes whose Ready condition is Unknown. */
-    public Set<String> unknownNodes() {
-        var names = new HashSet<String>();
-        for (var object : ofKinds(List.of(IntentKind.NODE))) {
-            if (object instanceof DeclaredObject.OfNode node && node.readinessUnknown()) {
-                names.add(node.node().name());
-            }
-        }
-        return names;
     }
 
     /**

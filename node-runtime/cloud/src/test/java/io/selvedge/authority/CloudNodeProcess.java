@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Properties;
@@ -48,6 +49,11 @@ final class CloudNodeProcess implements AutoCloseable {
 
     boolean hostsFabricEntity() {
         return hostsFabricEntity;
+    }
+
+    /** Returns the CPU time that the current process has used. */
+    Duration cpuTime() {
+        return process.info().totalCpuDuration().orElse(Duration.ZERO);
     }
 
     void kill() {

@@ -56,6 +56,13 @@ record LargeFabricManifests(Path directory, int edges) {
         }
     }
 
+    /** Registers some further edges, which only {@link #add} declares. */
+    void register(int more) throws IOException {
+        for (int edge = edges; edge < edges + more; edge++) {
+            KeyFixtures.register(registrations(), name(edge));
+        }
+    }
+
     /** Declares all edges in the given zone. */
     void declare(String zone) throws IOException {
         for (int community = 0; community < communities(); community++) {
@@ -98,6 +105,48 @@ record LargeFabricManifests(Path directory, int edges) {
                 text.replace(before, edge(name(edge), site, to)));
     }
 
+    /** Declares one more edge in its own file, in the site of the first edge. */
+    void add(String name) throws IOException {
+        write(name, edge(name, "site0", "a").replace("---\n", ""));
+    }
+
+    void remove(String name) throws IOException {
+        Files.delete(intent().resolve(name + ".yaml"));
+    }
+
+    /** Declares a Community of the first edge and another edge. */
+    void pair(int edge) throws IOException {
+        write(
+                "pair",
+                """
+                apiVersion: fabedge.io/v1alpha1
+                kind: Community
+                metadata: { name: pair }
+                spec: { members: [%1$s.%2$s, %1$s.%3$s] }
+                """
+                        .formatted(CLUSTER, name(0), name(edge)));
+    }
+
+    /** Declares a Service with the given port and one pod on the first edge. */
+    void service(int port) throws IOException {
+        write(
+                "service",
+                """
+                apiVersion: v1
+                kind: Service
+                metadata: { name: web }
+                spec: { clusterIP: 10.96.0.80, ports: [{ port: %d }] }
+                ---
+                apiVersion: discovery.k8s.io/v1
+                kind: EndpointSlice
+                metadata: { name: web, labels: { kubernetes.io/service-name: web } }
+                addressType: IPv4
+                ports: [{ port: 8080 }]
+                endpoints: [{ nodeName: %s, addresses: [10.128.0.5] }]
+                """
+                        .formatted(port, name(0)));
+    }
+
     private static String edge(String name, String site, String zone) {
         return """
         apiVersion: v1
@@ -113,11 +162,11 @@ record LargeFabricManifests(Path directory, int edges) {
                 .formatted(name, site, zone);
     }
 
-    private Path intent() {
+    Path intent() {
         return directory.resolve("intent");
     }
 
-    private Path registrations() {
+    Path registrations() {
         return directory.resolve("registrations");
     }
 

@@ -10,6 +10,7 @@ import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.model.Role;
@@ -178,7 +179,7 @@ public final class ClusterSetAssembler {
         if (own == null || clusterSet.isHost()) {
             return intent;
         }
-        var communities = new TreeMap<>(intent.communities());
+        var shared = new TreeMap<String, Intent.CommunityIntent>();
         own.admission()
                 .communities()
                 .forEach((community, members) -> {
@@ -194,12 +195,12 @@ public final class ClusterSetAssembler {
                         }
                     }
                     var name = clusterSet.localName(community);
-                    communities.put(name, new Intent.CommunityIntent(name, nodes));
+                    shared.put(name, new Intent.CommunityIntent(name, nodes));
                 });
         return new Intent(
                 intent.fabric(),
                 intent.nodes(),
-                communities,
+                PersistentSortedMap.copyOf(intent.communities()).withAll(shared),
                 intent.services(),
                 intent.clusterSet(),
                 intent.policies());

@@ -6,19 +6,19 @@ import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
-import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.directory.DirectoryWatcher;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
+import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.PersistentSortedSet;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
@@ -30,7 +30,7 @@ import java.util.function.Consumer;
  * the node's keys as revoked removes the node from the fabric.
  */
 public record RegistrationStore(Path directory) {
-    private static final String SUFFIX = ".properties";
+    static final String SUFFIX = ".properties";
 
     /**
      * A snapshot of all registrations.
@@ -41,8 +41,8 @@ public record RegistrationStore(Path directory) {
     public record Snapshot(
             SortedMap<String, NodeKeys> byNode, SortedSet<String> revoked, List<String> problems) {
         public Snapshot {
-            byNode = Collections.unmodifiableSortedMap(new TreeMap<>(byNode));
-            revoked = Collections.unmodifiableSortedSet(new TreeSet<>(revoked));
+            byNode = PersistentSortedMap.copyOf(byNode);
+            revoked = PersistentSortedSet.copyOf(revoked);
             problems = List.copyOf(problems);
         }
 
@@ -51,19 +51,27 @@ public record RegistrationStore(Path directory) {
          * deleted: it revokes their keys, and reserves their addresses until they register again.
          */
         public Intent withoutRevoked(Intent intent) {
-            if (revoked.isEmpty()) {
+            var nodes = PersistentSortedMap.copyOf(intent.nodes());
+            var revokedMembers = new HashSet<String>();
+            for (var node : revoked) {
+                if (nodes.containsKey(node)) {
+                    nodes = nodes.with(node, null);
+                    revokedMembers.add(intent.fabric().cluster() + "." + node);
+                }
+            }
+            if (revokedMembers.isEmpty()) {
                 return intent;
             }
-            var nodes = new TreeMap<>(intent.nodes());
-            nodes.keySet().removeAll(revoked);
-            var revokedMembers = new TreeSet<String>();
-            revoked.forEach(node -> revokedMembers.add(intent.fabric().cluster() + "." + node));
-            var communities = new TreeMap<>(intent.communities());
-            communities.replaceAll((name, community) -> {
-                var members = new TreeSet<>(community.members());
-                members.removeAll(revokedMembers);
-                return new CommunityIntent(name, members);
-            });
+            var communities = PersistentSortedMap.copyOf(intent.communities());
+            for (var community : intent.communities().values()) {
+                if (!Collections.disjoint(community.members(), revokedMembers)) {
+                    var members = new TreeSet<>(community.members());
+                    members.removeAll(revokedMembers);
+                    communities =
+                            communities.with(
+                                    community.name(), new CommunityIntent(community.name(), members));
+                }
+            }
             return new Intent(
                     intent.fabric(),
                     nodes,
@@ -75,11 +83,7 @@ public record RegistrationStore(Path directory) {
     }
 
     public Snapshot read() {
-        return switch (DirectorySnapshot.of(directory, RegistrationStore::isRegistration)) {
-            case DirectorySnapshot.Unreadable(var reason) ->
-                    new Snapshot(new TreeMap<>(), new TreeSet<>(), List.of(reason));
-            case DirectorySnapshot.Complete whole -> read(whole);
-        };
+        return new RegistrationReader(directory).read();
     }
 
     /** Returns whether the node has a registration file, even one that lists only revoked keys. */
@@ -136,44 +140,16 @@ public record RegistrationStore(Path directory) {
      * change. The listener runs on the watcher's thread.
      */
     public DirectoryWatcher watch(Consumer<Snapshot> listener) {
+        var reader = new RegistrationReader(directory);
         return DirectoryWatcher.start(
-                directory, RegistrationStore::isRegistration, () -> listener.accept(read()));
+                directory, RegistrationStore::isRegistration, () -> listener.accept(reader.read()));
     }
 
     private Path file(String node) {
         return directory.resolve(node + SUFFIX);
     }
 
-    private static boolean isRegistration(String fileName) {
+    static boolean isRegistration(String fileName) {
         return !fileName.startsWith(".") && fileName.endsWith(SUFFIX);
-    }
-
-    private static Snapshot read(DirectorySnapshot.Complete whole) {
-        var byNode = new TreeMap<String, NodeKeys>();
-        var revoked = new TreeSet<String>();
-        var problems = new ArrayList<String>();
-        whole.tooLong()
-                .forEach(file ->
-                        problems.add(
-                                ("registration %s is too large to be a key file;"
-                                                + " register the node again")
-                                        .formatted(file)));
-        for (String file : whole.files().keySet()) {
-            var node = file.substring(0, file.length() - SUFFIX.length());
-            try {
-                var registration = RegisteredNode.parse(whole.text(file));
-                var keys = registration.validKeys();
-                if (keys != null) {
-                    byNode.put(node, keys);
-                } else if (registration.isRevoked()) {
-                    revoked.add(node);
-                }
-            } catch (IOException | IllegalArgumentException invalid) {
-                problems.add(
-                        "registration %s is invalid: %s; register the node again"
-                                .formatted(file, invalid.getMessage()));
-            }
-        }
-        return new Snapshot(byNode, revoked, problems);
     }
 }

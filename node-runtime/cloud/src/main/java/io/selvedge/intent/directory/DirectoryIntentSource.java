@@ -13,12 +13,14 @@ import org.jspecify.annotations.Nullable;
  * watcher's thread.
  */
 public final class DirectoryIntentSource implements IntentSource {
-    private final ManifestDirectory directory;
+    private final Path directory;
+    private final IncrementalManifestReader reader;
     private @Nullable DirectoryWatcher watch;
     private @Nullable DeclaredObjects lastPublished;
 
     public DirectoryIntentSource(Path directory) {
-        this.directory = new ManifestDirectory(directory);
+        this.directory = directory;
+        this.reader = new IncrementalManifestReader(new ManifestDirectory(directory));
     }
 
     @Override
@@ -30,7 +32,7 @@ public final class DirectoryIntentSource implements IntentSource {
         }
         watch =
                 DirectoryWatcher.start(
-                        directory.directory(),
+                        directory,
                         ManifestDirectory::isManifest,
                         () -> publishIfChanged(listener));
     }
@@ -43,7 +45,7 @@ public final class DirectoryIntentSource implements IntentSource {
     }
 
     private void publishIfChanged(Consumer<DeclaredObjects> listener) {
-        var declared = directory.declared();
+        var declared = reader.declared();
         if (!declared.equals(lastPublished)) {
             listener.accept(declared);
             lastPublished = declared;

@@ -5,6 +5,7 @@ package io.selvedge.intent.directory;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
@@ -35,13 +36,12 @@ record DirectoryListing(FileStamp directory, SortedMap<String, FileStamp> files)
 
     record FileStamp(Path real, long size, FileTime modified, @Nullable Object inode) {
         static FileStamp of(Path path) throws IOException {
-            return of(path, Files.readAttributes(path, BasicFileAttributes.class));
+            return of(path.toRealPath(), Files.readAttributes(path, BasicFileAttributes.class));
         }
 
-        static FileStamp of(Path path, BasicFileAttributes attributes) throws IOException {
+        static FileStamp of(Path real, BasicFileAttributes attributes) {
             return new FileStamp(
-                    path.toRealPath(),
-                    attributes.size(),
+                    real, attributes.size(),
                     attributes.lastModifiedTime(),
                     attributes.fileKey());
         }
@@ -63,9 +63,17 @@ record DirectoryListing(FileStamp directory, SortedMap<String, FileStamp> files)
             for (var entry : entries) {
                 String name = entry.getFileName().toString();
                 if (filter.test(name)) {
-                    var attributes = Files.readAttributes(entry, BasicFileAttributes.class);
+                    // Resolving a path costs a system call for each of its elements.
+                    var real = before.real().resolve(name);
+                    var attributes =
+                            Files.readAttributes(
+                                    entry, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+                    if (attributes.isSymbolicLink()) {
+                        real = entry.toRealPath();
+                        attributes = Files.readAttributes(entry, BasicFileAttributes.class);
+                    }
                     if (attributes.isRegularFile()) {
-                        files.put(name, FileStamp.of(entry, attributes));
+                        files.put(name, FileStamp.of(real, attributes));
                     }
                 }
             }

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -36,9 +37,25 @@ public sealed interface DirectorySnapshot {
      */
     record Complete(SortedMap<String, byte[]> files, SortedSet<String> tooLong)
             implements DirectorySnapshot {
+        public static final Complete EMPTY = new Complete(new TreeMap<>(), new TreeSet<>());
+
         public Complete {
             files = Collections.unmodifiableSortedMap(new TreeMap<>(files));
             tooLong = Collections.unmodifiableSortedSet(new TreeSet<>(tooLong));
+        }
+
+        /** Returns the names of the files that were added, removed or given other content. */
+        public SortedSet<String> changedFiles(Complete earlier) {
+            var names = new TreeSet<String>();
+            files.forEach((name, content) -> {
+                if (!Arrays.equals(content, earlier.files.get(name))) {
+                    names.add(name);
+                }
+            });
+            earlier.files.keySet().stream()
+                    .filter(name -> !files.containsKey(name))
+                    .forEach(names::add);
+            return names;
         }
 
         /**

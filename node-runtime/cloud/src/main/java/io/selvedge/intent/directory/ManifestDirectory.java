@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.directory;
 
-import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.DeclaredObjects.Rejection;
 import io.selvedge.intent.IntentResult;
@@ -14,6 +13,8 @@ import io.selvedge.intent.manifest.YamlField;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
 
 /**
  * Reads the intent from a directory of manifests. All {@code *.yaml}, {@code *.yml} and {@code
@@ -40,13 +41,19 @@ public record ManifestDirectory(Path directory) {
 
     /** Parses the files of the given snapshot instead of the directory's current files. */
     public DeclaredObjects declared(DirectorySnapshot files) {
+        return declared(files, ManifestDirectory::parseAll);
+    }
+
+    /** Passes the snapshot to a parser, unless it is unreadable or has no files. */
+    DeclaredObjects declared(
+            DirectorySnapshot files, Function<DirectorySnapshot.Complete, DeclaredObjects> parser) {
         return switch (files) {
             case DirectorySnapshot.Unreadable(var reason) -> new DeclaredObjects.Unreadable(reason);
             case DirectorySnapshot.Complete whole
                     when whole.files().isEmpty() && whole.tooLong().isEmpty() ->
                     new DeclaredObjects.Unreadable(
                             directory + " contains no manifests (*.yaml, *.yml, *.json)");
-            case DirectorySnapshot.Complete whole -> declared(whole);
+            case DirectorySnapshot.Complete whole -> parser.apply(whole);
         };
     }
 
@@ -72,24 +79,28 @@ public record ManifestDirectory(Path directory) {
         return String.valueOf(directory.getFileName());
     }
 
-    private static DeclaredObjects declared(DirectorySnapshot.Complete whole) {
-        var declarations = new ArrayList<DeclaredObject>();
-        var rejections = new ArrayList<Rejection>();
-        for (String file : whole.tooLong()) {
-            rejections.add(new Rejection("", YamlField.tooLong(file).error()));
+    private static DeclaredObjects parseAll(DirectorySnapshot.Complete whole) {
+        var parts = new ArrayList<>(List.of(oversizedFiles(whole)));
+        whole.files().keySet().forEach(file -> parts.add(parse(whole, file)));
+        return DeclaredObjects.Snapshot.concat(parts);
+    }
+
+    /** Returns the rejections of the files that were too long to be read. */
+    static DeclaredObjects.Snapshot oversizedFiles(DirectorySnapshot.Complete whole) {
+        return new DeclaredObjects.Snapshot(
+                List.of(),
+                whole.tooLong().stream()
+                        .map(file -> new Rejection("", YamlField.tooLong(file).error()))
+                        .toList());
+    }
+
+    static DeclaredObjects.Snapshot parse(DirectorySnapshot.Complete whole, String file) {
+        try {
+            return ManifestReader.read(file, whole.text(file));
+        } catch (CharacterCodingException notText) {
+            var error =
+                    new SourceLocation(file, 1, 1, "").error("is not UTF-8 text", "save it as UTF-8");
+            return new DeclaredObjects.Snapshot(List.of(), List.of(new Rejection("", error)));
         }
-        for (String file : whole.files().keySet()) {
-            try {
-                var read = ManifestReader.read(file, whole.text(file));
-                declarations.addAll(read.declarations());
-                rejections.addAll(read.rejections());
-            } catch (CharacterCodingException notText) {
-                var error =
-                        new SourceLocation(file, 1, 1, "")
-                                .error("is not UTF-8 text", "save it as UTF-8");
-                rejections.add(new Rejection("", error));
-            }
-        }
-        return new DeclaredObjects.Snapshot(declarations, rejections);
     }
 }

@@ -5,22 +5,24 @@ package io.selvedge.intent.manifest;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IndexedDeclarations;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.LastGoodObjects.AcceptedObject;
+import io.selvedge.model.InvertedIndex;
 import io.selvedge.model.PolicyIntent;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +48,10 @@ public final class EffectiveIntentBuilder {
     private final HostResolver resolver;
     private final ManifestTextCache texts = new ManifestTextCache();
     private final IntentAssembler.Cache memory = new IntentAssembler.Cache();
+    private final InvertedIndex<String, DeclaredObject> declaredHosts =
+            new InvertedIndex<>(node -> node.hosts().toList());
+    private final InvertedIndex<String, AcceptedObject> acceptedHosts =
+            new InvertedIndex<>(node -> node.declaration().hosts().toList());
     private volatile LastGoodObjects lastGood;
 
     /** Whether this builder has written {@link #lastGood}, and no write has failed since. */
@@ -199,11 +205,15 @@ public final class EffectiveIntentBuilder {
     }
 
     private IntentResult assemble(String source, DeclaredObjects.Snapshot declared) {
-        var hosts = new TreeSet<String>();
-        var kinds = List.of(IntentKind.FABRIC, IntentKind.NODE);
-        Stream.concat(declared.ofKinds(kinds).stream(), lastGood.ofKinds(kinds).stream())
-                .flatMap(each -> each.hosts())
-                .forEach(hosts::add);
+        var hosts = new TreeSet<>(acceptedHosts.terms(lastGood.ofKind(IntentKind.NODE)));
+        var others = new ArrayList<>(lastGood.ofKinds(List.of(IntentKind.FABRIC)));
+        if (declared.declarations() instanceof IndexedDeclarations) {
+            hosts.addAll(declaredHosts.terms(declared.byTitle(IntentKind.NODE)));
+            others.addAll(declared.ofKinds(List.of(IntentKind.FABRIC)));
+        } else {
+            others.addAll(declared.declarations());
+        }
+        others.stream().flatMap(DeclaredObject::hosts).forEach(hosts::add);
         var now = lastGood.with(resolver.resolveAll(hosts, lastGood.hosts()));
         var result = IntentAssembler.assemble(source, declared, now, memory);
         boolean isUnsafe =

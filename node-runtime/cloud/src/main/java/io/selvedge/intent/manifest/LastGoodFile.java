@@ -4,6 +4,7 @@ package io.selvedge.intent.manifest;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.SecretFile;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.LastGoodObjects.AcceptedObject;
@@ -18,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -31,9 +33,9 @@ import org.slf4j.LoggerFactory;
  * Stores the last good objects on disk. The file has one YAML document per object, with the name of
  * its source file, and one per host name, with its addresses. Only the file's owner may read it.
  *
- * <p>Changes of Services, EndpointSlices and ServiceExports are appended, and a later document
- * replaces an earlier one. The file is rewritten for any other change, and once it has grown by
- * half.
+ * <p>Changes of Nodes, Communities, Services, EndpointSlices and ServiceExports are appended, and a
+ * later document replaces an earlier one. The file is rewritten for any other change, and once it
+ * has grown by half.
  *
  * <p>Policies, Namespaces and Pods are in a second file, which earlier releases ignore. Pods change
  * constantly, so changes are appended to that file, and it is rewritten once it has doubled in
@@ -49,6 +51,13 @@ public record LastGoodFile(Path path) {
 
     /** The comment that ends the part of the first file that was written atomically. */
     private static final String APPENDED = "\n# Appended changes:\n";
+
+    /**
+     * Separates the documents of one appended change. YAML treats it as a line break, whereas
+     * {@link #read} uses only lines that end with a line feed. An interrupted append therefore
+     * cannot store half of a change, in which two Nodes might have the same pod CIDR.
+     */
+    private static final String SAME_CHANGE = "\r";
 
     /** A line of the policy file: a document, and its checksum as a YAML comment. */
     private static final Pattern CHECKED_LINE = Pattern.compile("(?s)(.*) #(\\p{XDigit}{8})");
@@ -205,17 +214,17 @@ public record LastGoodFile(Path path) {
             throws IOException {
         texts.update(good);
         var changes = new StringBuilder();
-        var serviceChanges = new StringBuilder();
+        var appended = new StringJoiner(SAME_CHANGE, "", "\n").setEmptyValue("");
         boolean othersChanged = stored == null || !stored.hosts().equals(good.hosts());
         if (stored != null) {
             for (var key : good.changedKeys(stored)) {
                 var before = stored.objects().get(key);
                 var now = good.objects().get(key);
-                if (IntentKind.isServiceKey(key)) {
+                if (IntentKind.isServiceKey(key) || IntentKind.isNodeOrCommunityKey(key)) {
                     if (now == null) {
-                        serviceChanges.append(document(Map.of("deleted", key))).append('\n');
+                        appended.add(document(Map.of("deleted", key)));
                     } else if (!isSame(before, now)) {
-                        serviceChanges.append(texts.document(key)).append('\n');
+                        appended.add(texts.document(key));
                     }
                 } else if (!IntentKind.isPolicyKey(key)) {
                     othersChanged = true;
@@ -234,12 +243,13 @@ public record LastGoodFile(Path path) {
         } else if (!changes.isEmpty()) {
             append(policyPath(), changes);
         }
-        if (othersChanged || (!serviceChanges.isEmpty() && !mayAppend(serviceChanges, texts))) {
+        var line = appended.toString();
+        if (othersChanged || (!line.isEmpty() && !mayAppend(line, texts))) {
             var hosts = good.hosts().entrySet().stream().map(LastGoodFile::hostDocument);
             var documents = Stream.concat(texts.documents(false), hosts);
             AtomicFile.writeSecret(path, documents.collect(Collectors.joining("\n", "", APPENDED)));
-        } else if (!serviceChanges.isEmpty()) {
-            append(path, serviceChanges);
+        } else if (!line.isEmpty()) {
+            append(path, line);
         }
     }
 
@@ -260,7 +270,13 @@ public record LastGoodFile(Path path) {
     private static boolean isSame(@Nullable AcceptedObject before, AcceptedObject now) {
         return before != null
                 && before.file().equals(now.file())
-                && before.declaration().content().equals(now.declaration().content());
+                && before.declaration().content().equals(now.declaration().content())
+                && isUnknownNode(before) == isUnknownNode(now);
+    }
+
+    private static boolean isUnknownNode(AcceptedObject object) {
+        return object.declaration() instanceof DeclaredObject.OfNode node
+                && node.readinessUnknown();
     }
 
     private static String document(Object value) {

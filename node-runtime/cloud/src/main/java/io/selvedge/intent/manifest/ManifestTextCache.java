@@ -37,12 +37,8 @@ final class ManifestTextCache {
 
     private long othersLength;
 
-    /** The sum of the hashes of the objects that change often, which one object can update. */
+    /** The sum of the hashes of all objects, which one object can update. */
     private long hashSum;
-
-    private int summedObjects;
-
-    private @Nullable String othersHash;
 
     /**
      * The text of one object.
@@ -75,9 +71,6 @@ final class ManifestTextCache {
             var before = now == null ? texts.remove(key) : texts.put(key, now);
             count(key, before, -1);
             count(key, now, 1);
-            if (!isSummed(key)) {
-                othersHash = null;
-            }
         }
         current = good;
     }
@@ -88,18 +81,11 @@ final class ManifestTextCache {
                 line(ManifestWriter.writeCompatible(object.declaration())));
     }
 
-    private static boolean isSummed(String key) {
-        return IntentKind.isPolicyKey(key) || IntentKind.isServiceKey(key);
-    }
-
     private void count(String key, @Nullable Text text, int sign) {
         if (text == null) {
             return;
         }
-        if (isSummed(key)) {
-            hashSum += sign * text.hash();
-            summedObjects += sign;
-        }
+        hashSum += sign * text.hash();
         long length = (long) sign * text.document().length();
         if (IntentKind.isPolicyKey(key)) {
             policyLength += length;
@@ -134,15 +120,7 @@ final class ManifestTextCache {
 
     /** Returns the {@link IntentHash} of the objects. */
     String hash() {
-        if (othersHash == null) {
-            var manifests =
-                    others.entrySet().stream()
-                            .filter(each -> !isSummed(each.getKey()))
-                            .map(each -> each.getValue().manifest())
-                            .toList();
-            othersHash = Digests.shortHex(String.join("\n", manifests));
-        }
-        return summedObjects == 0 ? othersHash : Digests.shortHex(othersHash + hashSum);
+        return Digests.shortHex(Long.toString(hashSum));
     }
 
     /** Serializes a value as single-line YAML without a trailing newline. */

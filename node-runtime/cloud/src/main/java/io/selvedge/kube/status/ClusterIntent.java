@@ -11,6 +11,7 @@ import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.model.Intent;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PolicyIntent;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -28,13 +29,13 @@ import org.jspecify.annotations.Nullable;
  * and EndpointSlices, and the objects for network policies, are excluded, because they change
  * constantly and no status is written for them.
  *
- * @param declarations the objects that were parsed successfully
+ * @param declarations the objects that were parsed successfully, for each kind and by title
  * @param rejections the objects, or parts of objects, that failed to parse
  * @param outcomes the extent to which each object with errors is in effect, by location
  * @param intent the assembled intent; null while there is no valid intent
  */
 record ClusterIntent(
-        Set<DeclaredObject> declarations,
+        List<PersistentSortedMap<String, DeclaredObject>> declarations,
         Set<Rejection> rejections,
         List<ManifestError> errors,
         Map<String, AcceptanceOutcome> outcomes,
@@ -53,19 +54,21 @@ record ClusterIntent(
     private static final String NOT_JOINED = "has no registered keys yet";
 
     ClusterIntent {
-        declarations = Set.copyOf(declarations);
+        declarations = List.copyOf(declarations);
         rejections = Set.copyOf(rejections);
         errors = List.copyOf(errors);
         outcomes = Map.copyOf(outcomes);
     }
 
     static ClusterIntent of(DeclaredObjects.Snapshot declared, IntentResult result) {
-        var declarations = Set.copyOf(declared.ofKinds(IntentKind.topologyKinds()));
+        var declarations = IntentKind.topologyKinds().stream().map(declared::byTitle).toList();
         var rejections = Set.copyOf(declared.rejections());
         return switch (result) {
             case IntentResult.Loaded(var intent, var errors, var good) -> {
                 var all = new ArrayList<>(errors);
-                all.addAll(inactiveMembers(declared, intent, errors));
+                if (!errors.isEmpty()) {
+                    all.addAll(inactiveMembers(declared, intent, errors));
+                }
                 yield new ClusterIntent(
                         declarations,
                         rejections,
@@ -201,7 +204,11 @@ record ClusterIntent(
                 && unconfirmedKeys().contains(DeclaredObject.key("Fabric", object.name()))) {
             return true;
         }
-        return declarations.containsAll(object.declared().declarations())
+        return object.declared().declarations().stream().allMatch(this::contains)
                 && rejections.containsAll(object.declared().rejections());
+    }
+
+    private boolean contains(DeclaredObject object) {
+        return declarations.stream().anyMatch(kind -> object.equals(kind.get(object.title())));
     }
 }

@@ -9,6 +9,7 @@ import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ManifestErrorSummary;
+import io.selvedge.intent.UnknownNodeIndex;
 import io.selvedge.intent.directory.ManifestDirectory;
 import io.selvedge.intent.directory.ManifestDirectoryTest;
 import io.selvedge.model.CloudToEdgePolicy;
@@ -248,7 +249,7 @@ class EffectiveIntentBuilderTest {
     }
 
     private static Set<String> unknownNodes(IntentResult result) {
-        return ((IntentResult.Loaded) result).good().unknownNodes();
+        return new UnknownNodeIndex().namesIn(((IntentResult.Loaded) result).good());
     }
 
     @Test

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -51,12 +52,7 @@ class IncrementalAssemblyProperties {
         directory = Files.createTempDirectory("incremental");
         file = directory.resolve("good");
         builder = new EffectiveIntentBuilder(file, _ -> List.of());
-        put(
-                IntentKind.FABRIC,
-                "beijing",
-                "",
-                "spec: { clusterCIDRs: [10.244.0.0/16], serviceCIDRs: [10.96.0.0/16],"
-                        + " connectors: [{ node: node0, publicAddresses: [10.99.1.2] }] }");
+        putFabric("");
         putNode(0, "connector", 0, 0);
         putNode(1, "edge", 1, 0);
         update();
@@ -89,6 +85,69 @@ class IncrementalAssemblyProperties {
         }
         assertThat(incremental).isPositive();
         assertStored(last);
+    }
+
+    @Property(tries = 12)
+    void incrementalNodesAndCommunitiesEqualTheCompleteAssembly(@ForAll long seed)
+            throws IOException {
+        var random = new Random(seed);
+        var cni = List.of("", "cloudCNI: flannel,", "cloudCNI: calico,").get(random.nextInt(3));
+        Files.delete(file); // The CNI of a stored Fabric cannot change.
+        builder = new EffectiveIntentBuilder(file, _ -> List.of());
+        putFabric(cni);
+        put(IntentKind.CLUSTER, "suzhou", "", "spec: { cidrs: [10.30.0.0/16] }");
+        putSlice("a", "a", 2, "192.168.1.2", true);
+        putSlice("b", "b", 3, "10.244.3.2", true);
+        putService("a", "10.96.0.1", 0, ", externalIPs: [192.168.1.4]");
+        putService("b", "10.96.0.2", 0, ", trafficDistribution: PreferClose");
+        var last = update();
+        if (!cni.isEmpty() && random.nextBoolean()) {
+            put(IntentKind.BLOCK, "b", "", "spec: { cidr: 10.244.4.0/26, affinity: 'host:node7' }");
+        }
+        int incremental = 0;
+        for (int step = 0; step < 150; step++) {
+            for (int edits = random.nextInt(4) / 3; edits >= 0; edits--) {
+                editTopology(random);
+            }
+            var all = DeclaredObjects.Snapshot.concat(List.copyOf(server.values()));
+
+            var result = update();
+
+            assertThat(result).isEqualTo(IntentAssembler.assemble(SOURCE, all, last.good()));
+            incremental += isIncremental(last, result) && !last.equals(result) ? 1 : 0;
+            last = random.nextBoolean() ? result : update();
+        }
+        assertThat(incremental).isPositive();
+        assertStored(last);
+    }
+
+    @Example
+    void heartbeatOfANodeChangesNothing() {
+        var before = cache.declared();
+
+        putNode(1, "edge", 1, 0);
+
+        assertThat(((DeclaredObjects.Snapshot) cache.declared()).declarations())
+                .isSameAs(((DeclaredObjects.Snapshot) before).declarations());
+    }
+
+    /** Half of the change would give two Nodes the same pod CIDR, and one would lose its keys. */
+    @Example
+    void interruptedAppendStoresNoPartOfAChange() throws IOException {
+        putNode(2, "edge", 2, 0);
+        var before = update();
+        var text = Files.readString(file);
+        putNode(1, "edge", 2, 0);
+        putNode(2, "edge", 1, 0);
+
+        var after = update();
+
+        assertThat(isIncremental(before, after)).isTrue();
+        assertThat(Files.readString(file)).startsWith(text);
+        assertStored(after);
+        var whole = Files.readString(file);
+        Files.writeString(file, whole.substring(0, whole.length() - 10));
+        assertStored(before);
     }
 
     @Example
@@ -190,6 +249,80 @@ class IncrementalAssemblyProperties {
         }
     }
 
+    /** Most edits are valid. The others cause every kind of conflict between objects. */
+    private void editTopology(Random random) {
+        int number = 1 + random.nextInt(7);
+        var name = number == 6 ? "connector" : "node" + number;
+        switch (random.nextInt(12)) {
+            case 0, 1 -> delete(IntentKind.NODE, name);
+            case 2 -> delete(IntentKind.COMMUNITY, NAMES.get(random.nextInt(3)));
+            case 3, 4, 5 -> {
+                var members = new TreeSet<String>();
+                random.ints(1 + random.nextInt(3), 0, 8)
+                        .forEach(each -> members.add("beijing.node" + each));
+                members.add(
+                        List.of("beijing.connector", "suzhou.edge", "unknown.edge", "beijing.node1")
+                                .get(random.nextInt(4)));
+                put(
+                        IntentKind.COMMUNITY,
+                        NAMES.get(random.nextInt(3)),
+                        "",
+                        "spec: { members: %s }".formatted(members));
+            }
+            default -> {
+                boolean isEdge = (number == 7) == (random.nextInt(20) == 0);
+                var cidr =
+                        switch (random.nextInt(30)) {
+                            case 0 -> "10.244.%d.0/24".formatted(random.nextInt(8));
+                            case 1 -> "10.244.%d.0/23".formatted(2 * random.nextInt(4));
+                            case 2 -> "10.244.%d.128/25".formatted(random.nextInt(8));
+                            case 3 -> "10.1.0.0/24";
+                            case 4 -> "invalid";
+                            case 5, 6, 7 -> "10.244.%d.0/24".formatted(isEdge ? 16 + number : 7);
+                            default -> "10.244.%d.0/24".formatted(number);
+                        };
+                put(
+                        IntentKind.NODE,
+                        name,
+                        "%s topology.kubernetes.io/zone: z%d }, uid: u%d, annotations: { %s"
+                                .formatted(
+                                        isEdge ? "node-role.kubernetes.io/edge: ''," : "",
+                                        random.nextInt(2),
+                                        random.nextInt(25) == 0 ? random.nextInt(8) : number,
+                                        isEdge ? "fabedge.io/subnets: " + cidr : ""),
+                        """
+                        spec: { podCIDRs: [%s] }
+                        status:
+                          addresses: [{ type: InternalIP, address: %s }]
+                          conditions: [{ type: Ready, status: "%s" }]
+                        """
+                                .formatted(
+                                        cidr,
+                                        isEdge
+                                                ? "192.168.1." + (2 + random.nextInt(5))
+                                                : "172.16.0." + (2 + random.nextInt(8) / 7),
+                                        random.nextBoolean() ? "True" : "Unknown"));
+            }
+        }
+    }
+
+    private void putFabric(String cni) {
+        put(
+                IntentKind.FABRIC,
+                "beijing",
+                "",
+                """
+                spec: {
+                  %s clusterCIDRs: [10.244.0.0/16], serviceCIDRs: [10.96.0.0/16],
+                  nodeCIDRs: { cloud: [172.16.0.0/24], edges: [192.168.1.0/24] },
+                  connectors: [{ node: node0, publicAddresses: [10.99.1.2] }] }
+                """
+                        .formatted(
+                                cni.contains("calico")
+                                        ? cni + " podPools: [{ cidr: 10.244.0.0/17, maskSize: 24 }],"
+                                        : cni));
+    }
+
     private void putNode(int number, String role, int subnet, int zone) {
         put(
                 IntentKind.NODE,
@@ -237,8 +370,9 @@ class IncrementalAssemblyProperties {
     }
 
     private void delete(IntentKind kind, String name) {
-        server.remove(kind.plural() + "/default/" + name);
-        apply(kind, new WatchUpdate.Deleted("default/" + name, ++version));
+        var id = kind.isNamespaced() ? "default/" + name : name;
+        server.remove(kind.plural() + "/" + id);
+        apply(kind, new WatchUpdate.Deleted(id, ++version));
     }
 
     private void apply(IntentKind kind, WatchUpdate update) {

@@ -10,6 +10,7 @@ import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.UnknownNodeIndex;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
@@ -299,8 +300,8 @@ class ServiceIntentTest {
         var ready = loaded(node("True"));
         var unknown = loaded(node("Unknown"));
 
-        assertThat(ready.good().unknownNodes()).isEmpty();
-        assertThat(reloaded(unknown).good().unknownNodes()).containsExactly("lan");
+        assertThat(new UnknownNodeIndex().namesIn(ready.good())).isEmpty();
+        assertThat(new UnknownNodeIndex().namesIn(reloaded(unknown).good())).containsExactly("lan");
         assertThat(unknown.intent()).isEqualTo(ready.intent());
     }
 

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority.files;
+
+import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.intent.directory.DirectorySnapshot;
+import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.PersistentSortedSet;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Reads the files of a {@link RegistrationStore} repeatedly, and parses only those whose content has
+ * changed. Successive results share their unchanged entries. Not thread-safe.
+ */
+final class RegistrationReader {
+    private final Path directory;
+    private DirectorySnapshot.Complete files = DirectorySnapshot.Complete.EMPTY;
+    private PersistentSortedMap<String, NodeKeys> byNode = PersistentSortedMap.empty();
+    private PersistentSortedSet<String> revoked = PersistentSortedSet.empty();
+    private PersistentSortedMap<String, String> problemsByFile = PersistentSortedMap.empty();
+
+    RegistrationReader(Path directory) {
+        this.directory = directory;
+    }
+
+    RegistrationStore.Snapshot read() {
+        return switch (DirectorySnapshot.of(directory, RegistrationStore::isRegistration)) {
+            case DirectorySnapshot.Unreadable(var reason) ->
+                    new RegistrationStore.Snapshot(new TreeMap<>(), new TreeSet<>(), List.of(reason));
+            case DirectorySnapshot.Complete whole -> read(whole);
+        };
+    }
+
+    private RegistrationStore.Snapshot read(DirectorySnapshot.Complete whole) {
+        var nextKeys = byNode;
+        var nextRevoked = revoked;
+        var nextProblems = problemsByFile;
+        for (var file : whole.changedFiles(files)) {
+            var registration = RegisteredNode.NONE;
+            String problem = null;
+            try {
+                if (whole.files().containsKey(file)) {
+                    registration = RegisteredNode.parse(whole.text(file));
+                }
+            } catch (IOException | IllegalArgumentException invalid) {
+                problem =
+                        "registration %s is invalid: %s; register the node again"
+                                .formatted(file, invalid.getMessage());
+            }
+            var node = file.substring(0, file.length() - RegistrationStore.SUFFIX.length());
+            nextKeys = nextKeys.with(node, registration.validKeys());
+            nextRevoked = nextRevoked.with(node, registration.isRevoked());
+            nextProblems = nextProblems.with(file, problem);
+        }
+        files = whole;
+        byNode = nextKeys;
+        revoked = nextRevoked;
+        problemsByFile = nextProblems;
+        var problems = new ArrayList<String>();
+        for (var file : whole.tooLong()) {
+            problems.add(
+                    "registration %s is too large to be a key file; register the node again"
+                            .formatted(file));
+        }
+        problems.addAll(problemsByFile.values());
+        return new RegistrationStore.Snapshot(byNode, revoked, problems);
+    }
+}

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent.directory;
+
+import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IndexedDeclarations;
+import io.selvedge.intent.IntentKind;
+import io.selvedge.model.PersistentSortedMap;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a directory of manifests repeatedly, and parses only the files whose content has changed.
+ * Successive results share their unchanged declarations. Not thread-safe.
+ */
+public final class IncrementalManifestReader {
+    private final ManifestDirectory directory;
+    private DirectorySnapshot.Complete files = DirectorySnapshot.Complete.EMPTY;
+    private PersistentSortedMap<String, DeclaredObjects.Snapshot> parsed =
+            PersistentSortedMap.empty();
+
+    /** The declarations of {@link #indexedFiles}, which declare no object twice. */
+    private IndexedDeclarations indexed = IndexedDeclarations.EMPTY;
+
+    private PersistentSortedMap<String, DeclaredObjects.Snapshot> indexedFiles = parsed;
+
+    public IncrementalManifestReader(ManifestDirectory directory) {
+        this.directory = directory;
+    }
+
+    /** Returns the same objects as {@link ManifestDirectory#declared()}, in any order. */
+    public DeclaredObjects declared() {
+        return directory.declared(directory.snapshot(), this::parse);
+    }
+
+    private DeclaredObjects parse(DirectorySnapshot.Complete now) {
+        var next = parsed;
+        for (var file : now.changedFiles(files)) {
+            next = next.with(file, now.files().containsKey(file) ? parse(now, file) : null);
+        }
+        parsed = next;
+        files = now;
+        var parts = new ArrayList<>(List.of(ManifestDirectory.oversizedFiles(now)));
+        parts.addAll(parsed.values());
+        var result =
+                new DeclaredObjects.Snapshot(
+                        index(), parts.stream().flatMap(part -> part.rejections().stream()).toList());
+        if (result.declarations().size()
+                        < parts.stream().mapToInt(part -> part.declarations().size()).sum()
+                || result.byTitle(IntentKind.FABRIC).size() > 1) {
+            // The order of the files decides which of two declarations of an object is used.
+            return DeclaredObjects.Snapshot.concat(parts);
+        }
+        indexed = (IndexedDeclarations) result.declarations();
+        indexedFiles = parsed;
+        return result;
+    }
+
+    /** Parses a file. Later stages retain unchanged declarations, so these are reused. */
+    private DeclaredObjects.Snapshot parse(DirectorySnapshot.Complete now, String file) {
+        var read = ManifestDirectory.parse(now, file);
+        var declarations = new ArrayList<>(read.declarations());
+        declarations.replaceAll(each -> {
+            var known = indexed.withTitle(each.title());
+            return known != null && known.equals(each) ? known : each;
+        });
+        return new DeclaredObjects.Snapshot(declarations, read.rejections());
+    }
+
+    /** Returns the declarations of all files, without those whose title is already used. */
+    private IndexedDeclarations index() {
+        var changes = new HashMap<String, @Nullable DeclaredObject>();
+        var changed = parsed.changedKeys(indexedFiles);
+        declarations(indexedFiles, changed).forEach(each -> changes.put(each.title(), null));
+        declarations(parsed, changed).forEach(each -> changes.put(each.title(), each));
+        return indexed.withChanges(changes);
+    }
+
+    private static Stream<DeclaredObject> declarations(
+            Map<String, DeclaredObjects.Snapshot> byFile, List<String> files) {
+        return files.stream()
+                .flatMap(file -> Stream.ofNullable(byFile.get(file)))
+                .flatMap(part -> part.declarations().stream());
+    }
+}
