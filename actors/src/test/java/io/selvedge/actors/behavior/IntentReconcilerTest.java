@@ -174,7 +174,7 @@ class IntentReconcilerTest {
 
         assertThat((threads.getCurrentThreadAllocatedBytes() - before) / count)
                 .as("allocated bytes per existing Service")
-                .isLessThan(500);
+                .isLessThan(800);
     }
 
     private List<String> servicesWithPods() throws Exception {

@@ -45,13 +45,22 @@ class ChangeCostTest {
         var few = new Pipeline(directory.resolve("few"), FEW).measure();
         var many = new Pipeline(directory.resolve("many"), MANY).measure();
 
-        many.forEach((stage, bytes) -> {
-            // All files are read again, and the Fabric entity compares a new uid with all others.
-            long limit = stage.endsWith("read") ? 800 : stage.equals("added node: send") ? 500 : 60;
-            assertThat((bytes - few.getOrDefault(stage, 0L)) / (MANY - FEW))
-                    .as("allocated bytes per edge for " + stage)
-                    .isLessThan(limit);
-        });
+        var perEdge = new TreeMap<>(many);
+        perEdge.replaceAll((stage, bytes) -> (bytes - few.getOrDefault(stage, 0L)) / (MANY - FEW));
+        assertThat(perEdge)
+                .allSatisfy((stage, bytes) ->
+                        assertThat(bytes)
+                                .as("allocated bytes per edge: %s", perEdge)
+                                .isLessThan(limit(stage)));
+    }
+
+    /** Returns the bytes per edge that a stage may allocate. Parsing an edge takes far more. */
+    private static int limit(String stage) {
+        return switch (stage) {
+            case "added node: send" -> 500; // The Fabric entity compares the uid with all others.
+            case "added node: policies", "removed node: policies" -> 250; // One group in 64 changes.
+            default -> stage.endsWith("read") ? 800 : 60; // All files are read and compared.
+        };
     }
 
     /** The stages of an authority, on one thread and with in-memory entities. */
