@@ -111,7 +111,7 @@ final class RoutingPass {
             var now = ownMembers(intent.communities().get(name));
             Stream.concat(then.stream(), now.stream())
                     .filter(node -> then.contains(node) != now.contains(node))
-                    .forEach(names.nodes()::add);
+                    .forEach(node -> names.nodes().add(node));
         }
         for (var entity : directory.changedEntities(last.directory())) {
             if (entity.kind() == EntityKind.COMMUNITY) {

@@ -26,6 +26,7 @@ import io.selvedge.model.ServiceSpec;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -252,7 +253,7 @@ class IntentReconcilerTest {
 
         reconciler.reconcile(grown);
 
-        var uid = authority.directory().orElseThrow().members().get("node4").uid();
+        var uid = Objects.requireNonNull(authority.directory().orElseThrow().members().get("node4")).uid();
         assertThat(entities.recipients)
                 .filteredOn(entity -> entity.kind() != EntityKind.CLUSTER)
                 .containsExactly(new EntityId(EntityKind.NODE, "beijing/" + uid));
