@@ -72,6 +72,7 @@ record FootprintBenchmark(Path manifests, ProgressPrinter progress) implements B
                 anonymous,
                 threads,
                 measurement("startCpu", "CPU time until healthy", Unit.SECONDS, startCpu.toMillis() / 1e3),
+                measurement("settledCpu", "  including the next minute", Unit.SECONDS, before.toMillis() / 1e3),
                 measurement("cpu", "idle CPU time", Unit.MILLISECONDS, cpuTime.toMillis() / seconds),
                 measurement("writes", "write system calls", Unit.RATE, writes),
                 measurement("jars", "size of Selvedge jars", Unit.BYTES, jars.own()),
