@@ -233,7 +233,7 @@ public final class ConnectivityExplainer {
                 if (from.isV6() == to.isV6()) {
                     var planned = context.plan().filter().get(new AllowedPair(from, to).key());
                     if (planned != null) {
-                        return planned.reason();
+                        return context.plan().reasonFor(planned);
                     }
                 }
             }

@@ -146,6 +146,18 @@ public sealed interface Scope extends Comparable<Scope> {
         if (this instanceof OfService(var one) && other instanceof OfService(var another)) {
             return one.compareTo(another);
         }
-        return toString().compareTo(other.toString());
+        int byKind = Integer.compare(rank(this), rank(other));
+        return byKind != 0 ? byKind : toString().compareTo(other.toString());
+    }
+
+    /** Orders the kinds of scopes as their text forms do, without creating the text. */
+    private static int rank(Scope scope) {
+        if (scope instanceof OfNode) {
+            return 2;
+        }
+        if (scope instanceof OfService || scope instanceof Site) {
+            return 3;
+        }
+        return scope instanceof Fabric ? 1 : 0;
     }
 }

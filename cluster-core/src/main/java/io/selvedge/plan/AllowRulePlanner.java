@@ -9,19 +9,16 @@ import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.replication.trust.View;
 import io.selvedge.replication.trust.View.Trusted;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.SortedMap;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds the allowed pairs of pod CIDRs to a node's packet filter. Two rules allow a pair: every node
- * may exchange traffic with the nodes in the cloud, and the members of a Community may exchange
- * traffic with each other. If both rules apply, the first is recorded as the reason.
+ * Decides which pairs of pod CIDRs a node's packet filter allows in one view. Two rules allow a
+ * pair: every node may exchange traffic with the nodes in the cloud, and the members of a Community
+ * may exchange traffic with each other. If both rules apply, the first is recorded as the reason.
  *
  * <p>A connector relays traffic, so it allows the pairs of all nodes. A relay edge allows the pairs
  * within its Communities, and any other node allows only pairs that include itself.
@@ -29,141 +26,64 @@ import org.jspecify.annotations.Nullable;
 final class AllowRulePlanner {
     private final Subject self;
     private final View view;
-    private final boolean isConnector;
-    private final boolean relaysCommunities;
-    private final SortedSet<Subject> touched;
-    private final SortedMap<String, PlannedResource<FilterResource>> filter;
+    private final Mode mode;
     private final Map<Subject, @Nullable Party> parties = new HashMap<>();
+    private final Map<String, List<Party>> members = new HashMap<>();
+    private final Map<String, PlanReason> ownReasons = new HashMap<>();
+    private final Map<String, PlanReason> relayedReasons = new HashMap<>();
 
     /**
-     * Prepares an update of the filter.
+     * The properties of the local node that determine which pairs it needs.
      *
-     * @param touched the nodes whose pairs are recomputed; pairs between two other nodes are left
-     *     unchanged
+     * @param otherCni whether the local pods use another CNI plugin, in which case the cloud rule
+     *     adds no pairs
      */
-    AllowRulePlanner(
-            Subject self,
-            View view,
-            boolean isConnector,
-            SortedSet<Subject> touched,
-            SortedMap<String, PlannedResource<FilterResource>> filter) {
-        this.self = self;
-        this.view = view;
-        this.isConnector = isConnector;
-        var own = view.grant(self);
-        this.relaysCommunities = isConnector || (own != null && own.payload().isRelay());
-        this.touched = touched;
-        this.filter = filter;
+    record Mode(boolean connector, boolean relayEdge, boolean otherCni) {
+        boolean relays() {
+            return connector || relayEdge;
+        }
     }
 
-    /** One of the two nodes between whose pods traffic is allowed, with its grant and pod CIDRs. */
-    private record Party(
-            Subject node, Trusted<NodeGrant> grant, List<Prefix> pods, boolean touched) {}
+    AllowRulePlanner(Subject self, View view, Mode mode) {
+        this.self = self;
+        this.view = view;
+        this.mode = mode;
+    }
+
+    /** A node with a grant, and the Communities of which it is a member, in alphabetical order. */
+    record Party(
+            Subject node,
+            boolean isSelf,
+            Trusted<NodeGrant> grant,
+            List<Prefix> pods,
+            List<String> communities) {
+        boolean isCloud() {
+            return !grant.payload().isEdge();
+        }
+    }
 
     /** A CIDR with its text form, cached because many filter keys contain it. */
     private record Prefix(Cidr cidr, String text) {}
 
-    void allow(Set<Subject> cloud) {
-        if (touched.isEmpty()) {
-            return;
+    /** Returns whether a node has the same pairs in both views, provided that its partners do. */
+    static boolean hasSamePairs(Subject node, View before, View after) {
+        var old = before.grant(node);
+        var now = after.grant(node);
+        if (old == null || now == null) {
+            return old == null && now == null;
         }
-        cloud.forEach(this::allowCloud);
-        communities().forEach(this::allowCommunity);
+        return old.payload().podCidrs().equals(now.payload().podCidrs())
+                && old.payload().isEdge() == now.payload().isEdge()
+                && old.payload().access().denied() == now.payload().access().denied()
+                && communities(node, old, before).equals(communities(node, now, after));
     }
 
-    private void allowCloud(Subject node) {
-        var cloud = party(node);
-        if (cloud == null) {
-            return;
-        }
-        Set<Subject> others =
-                !isConnector && !node.equals(self)
-                        ? Set.of(self)
-                        : cloud.touched() ? view.grants().keySet() : touched;
-        for (var other : others) {
-            var party = party(other);
-            if (party != null && needsUpdate(cloud, party)) {
-                var records = List.of(cloud.grant().record(), party.grant().record());
-                allowPair(cloud, party, new PlanReason(CloudAccessPlanner.RULE, records));
-            }
-        }
+    static String rule(String community) {
+        return "community " + community;
     }
 
-    /**
-     * Returns the names of the Communities whose allow rules may need to be recomputed, because one
-     * of their members has changed.
-     */
-    private SortedSet<String> communities() {
-        var names = new TreeSet<String>();
-        for (var node : touched) {
-            var grant = view.grant(node);
-            if (grant != null) {
-                names.addAll(grant.payload().communities());
-            }
-        }
-        var own = view.grant(self);
-        if (!isConnector && own != null) {
-            names.retainAll(own.payload().communities());
-        }
-        return names;
-    }
-
-    private void allowCommunity(String name) {
-        var community = view.communities().get(name);
-        if (community == null || (!isConnector && !view.isMember(self, name))) {
-            return;
-        }
-        var reason = new PlanReason("community " + name, List.of(community.record()));
-        boolean allMembers = relaysCommunities || touched.contains(self);
-        var here = members(name, relaysCommunities ? touched : Set.of(self));
-        var there = members(name, allMembers ? community.payload().members() : touched);
-        for (var a : here) {
-            for (var b : there) {
-                int order = a.node().compareTo(b.node());
-                boolean duplicate = relaysCommunities && b.touched() && order > 0;
-                if (order != 0 && !duplicate) {
-                    allowPair(a, b, reason);
-                }
-            }
-        }
-    }
-
-    private List<Party> members(String community, Set<Subject> nodes) {
-        var members = new ArrayList<Party>();
-        for (var node : nodes) {
-            var party = view.isMember(node, community) ? party(node) : null;
-            if (party != null) {
-                members.add(party);
-            }
-        }
-        return members;
-    }
-
-    private static boolean needsUpdate(Party a, Party b) {
-        return (a.touched() || b.touched()) && !a.node().equals(b.node());
-    }
-
-    private void allowPair(Party a, Party b, PlanReason reason) {
-        if (a.grant().payload().isIsolatedFrom(b.grant().payload())) {
-            return;
-        }
-        for (var from : a.pods()) {
-            for (var to : b.pods()) {
-                if (from.cidr().isV6() == to.cidr().isV6()) {
-                    put(from, to, reason);
-                    put(to, from, reason);
-                }
-            }
-        }
-    }
-
-    private void put(Prefix from, Prefix to, PlanReason reason) {
-        filter.putIfAbsent(
-                AllowedPair.key(from.text(), to.text()),
-                new PlannedResource<>(new AllowedPair(from.cidr(), to.cidr()), reason));
-    }
-
-    private @Nullable Party party(Subject node) {
+    /** Returns the node's grant and memberships, or null if the node has no grant. */
+    @Nullable Party party(Subject node) {
         return parties.computeIfAbsent(
                 node,
                 _ -> {
@@ -171,11 +91,103 @@ final class AllowRulePlanner {
                     if (grant == null) {
                         return null;
                     }
-                    var pods =
-                            grant.payload().podCidrs().stream()
-                                    .map(cidr -> new Prefix(cidr, cidr.toString()))
-                                    .toList();
-                    return new Party(node, grant, pods, touched.contains(node));
+                    var pods = new ArrayList<Prefix>(2);
+                    for (var cidr : grant.payload().podCidrs()) {
+                        pods.add(new Prefix(cidr, cidr.toString()));
+                    }
+                    return new Party(
+                            node, node.equals(self), grant, pods, communities(node, grant, view));
                 });
+    }
+
+    /** Returns a superset of the nodes with which the cloud rule pairs a node. */
+    List<Party> cloudPartners(Party party) {
+        if (mode.otherCni()) {
+            return List.of();
+        }
+        if (!mode.connector() && !party.isSelf()) {
+            return parties(List.of(self));
+        }
+        return parties((party.isCloud() ? view.grants() : view.cloudGrants()).keySet());
+    }
+
+    /** Returns a superset of the nodes with which one of its Communities pairs a node. */
+    List<Party> communityPartners(Party party, String community) {
+        if (!isRelevant(community)) {
+            return List.of();
+        }
+        return mode.relays() || party.isSelf()
+                ? members.computeIfAbsent(community, name -> parties(view.members(name)))
+                : parties(List.of(self));
+    }
+
+    /** Adds the pairs from one node to another, if a rule allows them. */
+    void allow(Party from, Party to, Map<String, PlannedResource<FilterResource>> filter) {
+        var reason = reason(from, to);
+        if (reason == null) {
+            return;
+        }
+        for (var source : from.pods()) {
+            for (var destination : to.pods()) {
+                if (source.cidr().isV6() == destination.cidr().isV6()) {
+                    filter.put(
+                            AllowedPair.key(source.text(), destination.text()),
+                            new PlannedResource<>(
+                                    new AllowedPair(source.cidr(), destination.cidr()), reason));
+                }
+            }
+        }
+    }
+
+    private @Nullable PlanReason reason(Party a, Party b) {
+        if (a.node().equals(b.node()) || a.grant().payload().isIsolatedFrom(b.grant().payload())) {
+            return null;
+        }
+        boolean own = a.isSelf() || b.isSelf();
+        if (!mode.otherCni() && (own || mode.connector()) && (a.isCloud() || b.isCloud())) {
+            boolean inOrder = a.isCloud() && (!b.isCloud() || a.node().compareTo(b.node()) < 0);
+            return new PlanReason(
+                    CloudAccessPlanner.RULE,
+                    List.of(
+                            (inOrder ? a : b).grant().record(),
+                            (inOrder ? b : a).grant().record()));
+        }
+        for (var name : a.communities()) {
+            if (b.communities().contains(name) && (own || (mode.relays() && isRelevant(name)))) {
+                return own
+                        ? ownReasons.computeIfAbsent(name, this::completeReason)
+                        : relayedReasons.computeIfAbsent(
+                                name, each -> new PlanReason(rule(each), List.of()));
+            }
+        }
+        return null;
+    }
+
+    /** Returns the reason that cites a Community's record, or null if there is no such record. */
+    @Nullable PlanReason completeReason(String name) {
+        var community = view.communities().get(name);
+        return community == null ? null : new PlanReason(rule(name), List.of(community.record()));
+    }
+
+    private boolean isRelevant(String community) {
+        var own = mode.connector() ? null : party(self);
+        return mode.connector() || (own != null && own.communities().contains(community));
+    }
+
+    private List<Party> parties(Collection<Subject> nodes) {
+        var found = new ArrayList<Party>(nodes.size());
+        for (var node : nodes) {
+            var party = party(node);
+            if (party != null) {
+                found.add(party);
+            }
+        }
+        return found;
+    }
+
+    private static List<String> communities(Subject node, Trusted<NodeGrant> grant, View view) {
+        var names = new ArrayList<>(grant.payload().communities());
+        names.removeIf(name -> !view.isMember(node, name));
+        return names;
     }
 }

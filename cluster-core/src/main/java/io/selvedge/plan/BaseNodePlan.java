@@ -8,10 +8,10 @@ import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.replication.trust.View.Trusted;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * grant.
  */
 record BaseNodePlan(
-        SortedMap<String, PlannedResource<IpResource>> ip,
-        SortedMap<String, PlannedResource<FilterResource>> filter,
-        SortedMap<String, PlannedResource<Conflist>> cni) {
+        PersistentSortedMap<String, PlannedResource<IpResource>> ip,
+        PersistentSortedMap<String, PlannedResource<FilterResource>> filter,
+        PersistentSortedMap<String, PlannedResource<Conflist>> cni) {
 
     static BaseNodePlan of(
             Trusted<FabricSettings> settings,

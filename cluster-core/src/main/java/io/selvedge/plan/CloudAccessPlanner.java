@@ -7,110 +7,160 @@ import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.replication.trust.View;
 import io.selvedge.replication.trust.View.Trusted;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Adds to a plan the routes, filter rules and NAT that connect edges with all nodes in the cloud.
  * On a node whose pods use another CNI plugin, only traffic to edge prefixes is blocked by default.
  * Traffic within the cloud therefore still works if Selvedge's records are missing.
+ *
+ * <p>One instance serves one version of the settings and of the node's own grant. It replans only
+ * the edges that changed. Not thread-safe.
  */
 final class CloudAccessPlanner {
 
     static final String RULE = "cloud access is allowed by default";
 
-    private final Plan plan;
-    private final View view;
     private final NodeGrant own;
     private final CloudNetwork cloud;
     private final HostNetworkSettings config;
     private final PlanReason reason;
-    private final SortedMap<String, PlannedResource<IpResource>> ip;
-    private final SortedMap<String, PlannedResource<FilterResource>> filter;
+    private final ViewDiff viewDiff = new ViewDiff();
+    private final EntriesByNode<String, PlannedResource<IpResource>> ip = new EntriesByNode<>();
+    private final EntriesByNode<String, PlannedResource<FilterResource>> filter;
+    private final EntriesByNode<IpAddress, IpAddress> edgeGateways = new EntriesByNode<>();
+    private final EntriesByNode<Cidr, List<IpAddress>> connectorsByPrefix = new EntriesByNode<>();
+    private final MergedCidrs openEdges = new MergedCidrs();
+    private final ResourceUnion<IpResource> allIp = new ResourceUnion<>();
+    private final ResourceUnion<FilterResource> allFilter = new ResourceUnion<>();
+    private final SortedMap<IpAddress, IpAddress> localGateways;
+    private final SortedMap<IpAddress, IpAddress> cloudGateways;
+    private final Set<Subject> listedConnectors;
 
     CloudAccessPlanner(
-            Plan plan,
-            View view,
-            Trusted<FabricSettings> settings,
-            NodeGrant own,
-            HostNetworkSettings config) {
-        this.plan = plan;
-        this.view = view;
+            Trusted<FabricSettings> settings, NodeGrant own, HostNetworkSettings config) {
         this.own = own;
         this.cloud = settings.payload().cloud();
         this.config = config;
         this.reason = new PlanReason(RULE, List.of(settings.record()));
-        this.ip = new TreeMap<>(plan.ip());
-        this.filter = new TreeMap<>(plan.filter());
+        this.listedConnectors = settings.payload().connectors().keySet();
+        this.cloudGateways = PersistentSortedMap.copyOf(cloud.hosts());
+        this.localGateways = own.isEdge() ? hostsOf(own) : new TreeMap<>(cloud.hosts());
+        localGateways.values().retainAll(own.podCidrs().stream().map(Cidr::gateway).toList());
+        this.filter = new EntriesByNode<>(fixedFilter());
     }
 
-    Plan plan() {
+    /** Returns the plan with the additions for the view. */
+    Plan addTo(Plan plan, View view) {
         if (own.access().denied()) {
             return plan;
         }
-        var added = own.isEdge() ? planEdge() : planCloudNode();
-        return plan.with(ip, filter, added);
+        var connectors = own.isConnector() ? List.<NodeGrant>of() : connectors(plan, view);
+        if (!own.isEdge()) {
+            updateEdges(plan, view);
+        }
+        return plan.with(
+                allIp.of(plan.ip(), ip.union()),
+                allFilter.of(plan.filter(), filter.union()),
+                own.isEdge() ? planEdge(connectors) : planCloudNode(connectors));
     }
 
-    private CloudPlan planEdge() {
-        var remotePods = new TreeSet<>(config.supported(cloud.pods()));
-        for (var here : own.podCidrs()) {
-            for (var there : remotePods) {
-                if (here.isV6() == there.isV6()) {
-                    put(filter, new AllowedPair(here, there), reason);
-                    put(filter, new AllowedPair(there, here), reason);
+    /** Returns the filter resources that depend on no other node. */
+    private Map<String, PlannedResource<FilterResource>> fixedFilter() {
+        var fixed = new TreeMap<String, PlannedResource<FilterResource>>();
+        for (var there : config.supported(cloud.pods())) {
+            if (own.isEdge()) {
+                for (var here : own.podCidrs()) {
+                    if (here.isV6() == there.isV6()) {
+                        put(fixed, new AllowedPair(here, there), reason);
+                        put(fixed, new AllowedPair(there, here), reason);
+                    }
                 }
+            } else if (own.isConnector() && cloud.usesForeignCni(own)) {
+                put(fixed, new FilterResource.CloudPods(there), reason);
             }
         }
-        connectors().forEach(grant -> remotePods.addAll(config.supported(grant.podCidrs())));
+        return fixed;
+    }
+
+    private CloudPlan planEdge(List<NodeGrant> connectors) {
+        var remotePods = new TreeSet<>(config.supported(cloud.pods()));
+        connectors.forEach(grant -> remotePods.addAll(config.supported(grant.podCidrs())));
         var hosts =
                 new HostNat(
                         own.podCidrs(),
-                        remotePods,
-                        cloud.hosts(),
-                        hostsOf(own),
+                        Cidr.merged(remotePods),
+                        cloudGateways,
+                        localGateways,
                         List.of(),
                         HostNat.ApiRelay.NONE);
         return new CloudPlan(List.of(), List.of(), new TreeMap<>(), hosts);
     }
 
-    private CloudPlan planCloudNode() {
-        var openEdges = new TreeSet<Cidr>();
-        var others = new TreeMap<IpAddress, IpAddress>();
-        var edges =
-                view.grants().values().stream().filter(grant -> grant.payload().isEdge()).toList();
-        for (var edge : edges) {
-            if (!edge.payload().access().denied()) {
-                openEdges.addAll(config.supported(edge.payload().podCidrs()));
-                others.putAll(hostsOf(edge.payload()));
+    private CloudPlan planCloudNode(List<NodeGrant> connectors) {
+        boolean otherCni = cloud.usesForeignCni(own);
+        var gateways = otherCni ? cloud.probeAddresses(own) : List.<IpAddress>of();
+        return new CloudPlan(
+                gateways,
+                otherCni ? probeAddresses(connectors.stream()) : List.of(),
+                connectorsByPrefix.union(),
+                new HostNat(
+                        otherCni ? config.supported(cloud.pods()) : own.podCidrs(),
+                        openEdges.merged(),
+                        edgeGateways.union(),
+                        localGateways,
+                        gateways,
+                        apiRelay()));
+    }
+
+    private void updateEdges(Plan plan, View view) {
+        var changes = viewDiff.update(view);
+        var before = changes.before();
+        if (before != null) {
+            // All removals come first, because a prefix may have moved to another edge.
+            changes.grants().forEach(node -> openPods(before, node).forEach(openEdges::remove));
+        }
+        for (var node : changes.grants()) {
+            openPods(view, node).forEach(openEdges::add);
+            var edge = openEdge(view, node);
+            edgeGateways.put(node, edge == null ? Map.of() : hostsOf(edge));
+            if (cloud.usesForeignCni(own)) {
+                failClosed(node, view.grant(node));
             }
         }
-        var addresses = new TreeMap<>(cloud.hosts());
-        addresses.values().retainAll(own.podCidrs().stream().map(Cidr::gateway).toList());
-        if (!cloud.usesForeignCni(own)) {
-            var hosts =
-                    new HostNat(
-                            own.podCidrs(), openEdges, others, addresses, List.of(), apiRelay());
-            return new CloudPlan(List.of(), List.of(), new TreeMap<>(), hosts);
+        if (cloud.usesForeignCni(own) && !own.isConnector()) {
+            boolean all = listedConnectors.stream().anyMatch(changes.grants()::contains);
+            var nodes = new HashSet<>(changes.grants());
+            nodes.addAll(all ? view.grants().keySet() : changes.relocated());
+            nodes.forEach(node -> connectorsByPrefix.put(node, routesTo(node, plan, view)));
         }
-        edges.forEach(this::failClosed);
-        var pods = config.supported(cloud.pods());
-        var gateways = cloud.probeAddresses(own);
-        var hosts = new HostNat(pods, openEdges, others, addresses, gateways, apiRelay());
-        if (!own.isConnector()) {
-            return new CloudPlan(
-                    gateways, probeAddresses(connectors()), connectorsByPrefix(), hosts);
-        }
-        pods.forEach(cidr -> put(filter, new FilterResource.CloudPods(cidr), reason));
-        openEdges.forEach(cidr -> put(filter, new FilterResource.OpenEdge(cidr), reason));
-        return new CloudPlan(gateways, List.of(), new TreeMap<>(), hosts);
+    }
+
+    /** Returns the grant of an edge that allows traffic with the cloud, or else null. */
+    private static @Nullable NodeGrant openEdge(View view, Subject node) {
+        var grant = view.grant(node);
+        return grant != null && grant.payload().isEdge() && !grant.payload().access().denied()
+                ? grant.payload()
+                : null;
+    }
+
+    private Set<Cidr> openPods(View view, Subject node) {
+        var edge = openEdge(view, node);
+        return edge == null ? Set.of() : Cidr.widest(config.supported(edge.podCidrs()));
     }
 
     private HostNat.ApiRelay apiRelay() {
@@ -124,56 +174,63 @@ final class CloudAccessPlanner {
                 : HostNat.ApiRelay.NONE;
     }
 
-    private void failClosed(Trusted<NodeGrant> edge) {
-        var closed =
-                new PlanReason(
-                        "fail closed: edges are reachable only through a connector",
-                        List.of(edge.record()));
-        for (var cidr : config.supported(edge.payload().podCidrs())) {
-            put(ip, new IpResource.EdgeRoute(cidr, null), closed);
-            if (own.isConnector()) {
-                put(filter, new FilterResource.ClusterCidr(cidr), closed);
+    private void failClosed(Subject node, @Nullable Trusted<NodeGrant> edge) {
+        var routes = new HashMap<String, PlannedResource<IpResource>>();
+        var rules = new HashMap<String, PlannedResource<FilterResource>>();
+        if (edge != null && edge.payload().isEdge()) {
+            var closed =
+                    new PlanReason(
+                            "fail closed: edges are reachable only through a connector",
+                            List.of(edge.record()));
+            for (var cidr : config.supported(edge.payload().podCidrs())) {
+                put(routes, new IpResource.EdgeRoute(cidr, null), closed);
+                if (own.isConnector()) {
+                    put(rules, new FilterResource.ClusterCidr(cidr), closed);
+                    if (!edge.payload().access().denied()) {
+                        put(rules, new FilterResource.OpenEdge(cidr), reason);
+                    }
+                }
             }
         }
+        ip.put(node, routes);
+        filter.put(node, rules);
     }
 
     /**
-     * Returns, for each edge prefix, the connector addresses in order of preference. The connector
-     * through which the edge sends comes first, so that replies take the same path.
+     * Returns, for each prefix of an edge, the connector addresses in order of preference. The
+     * connector through which the edge sends comes first, so that replies take the same path.
      */
-    private SortedMap<Cidr, List<IpAddress>> connectorsByPrefix() {
-        var connectorsByPrefix = new TreeMap<Cidr, List<IpAddress>>();
-        view.grants()
-                .forEach((node, grant) -> {
-                    var edge = grant.payload();
-                    if (edge.isEdge() && !edge.access().denied()) {
-                        var addresses =
-                                probeAddresses(
-                                        ConnectorRanker.forReaching(node, view).stream()
-                                                .filter(each -> plan.peers().containsKey(each))
-                                                .map(this::grant));
-                        config.supported(edge.podCidrs())
-                                .forEach(cidr -> connectorsByPrefix.put(cidr, addresses));
-                    }
-                });
-        return connectorsByPrefix;
+    private Map<Cidr, List<IpAddress>> routesTo(Subject node, Plan plan, View view) {
+        var routes = new HashMap<Cidr, List<IpAddress>>();
+        var edge = openEdge(view, node);
+        if (edge != null) {
+            var addresses =
+                    probeAddresses(
+                            ConnectorRanker.forReaching(node, view).stream()
+                                    .filter(plan.peers()::containsKey)
+                                    .map(each -> grant(view, each)));
+            config.supported(edge.podCidrs()).forEach(cidr -> routes.put(cidr, addresses));
+        }
+        return routes;
     }
 
-    private List<IpAddress> probeAddresses(Stream<NodeGrant> connectors) {
-        return connectors.flatMap(connector -> cloud.probeAddresses(connector).stream()).toList();
+    private List<IpAddress> probeAddresses(Stream<NodeGrant> grants) {
+        return grants.flatMap(connector -> cloud.probeAddresses(connector).stream()).toList();
     }
 
     /**
      * Returns the grants of the connectors that this node peers with. Only meaningful on a node
      * that is not a connector.
      */
-    private Stream<NodeGrant> connectors() {
-        return plan.peers().values().stream()
+    private List<NodeGrant> connectors(Plan plan, View view) {
+        return listedConnectors.stream()
+                .flatMap(node -> Stream.ofNullable(plan.peers().get(node)))
                 .filter(peer -> peer.kind() == PeerPlan.Kind.CONNECTOR)
-                .map(peer -> grant(peer.peer()));
+                .map(peer -> grant(view, peer.peer()))
+                .toList();
     }
 
-    private NodeGrant grant(Subject node) {
+    private static NodeGrant grant(View view, Subject node) {
         return TunnelEnd.withoutEndpoints(view, node).payload();
     }
 
@@ -187,7 +244,7 @@ final class CloudAccessPlanner {
     }
 
     private static <R extends HostResource> void put(
-            SortedMap<String, PlannedResource<R>> all, R resource, PlanReason reason) {
+            Map<String, PlannedResource<R>> all, R resource, PlanReason reason) {
         all.putIfAbsent(resource.key(), new PlannedResource<>(resource, reason));
     }
 }

@@ -4,6 +4,7 @@ package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.PersistentSortedMap;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
@@ -36,7 +37,7 @@ public record CloudPlan(
     public CloudPlan {
         gateways = List.copyOf(gateways);
         connectorAddresses = List.copyOf(connectorAddresses);
-        connectorsByPrefix = Collections.unmodifiableSortedMap(new TreeMap<>(connectorsByPrefix));
+        connectorsByPrefix = PersistentSortedMap.copyOf(connectorsByPrefix);
         connectorsByRemotePrefix =
                 Collections.unmodifiableSortedMap(new TreeMap<>(connectorsByRemotePrefix));
     }

@@ -26,11 +26,12 @@ final class ClusterSetPlanner {
 
     private @Nullable Inputs inputs;
     private @Nullable ClusterSetResources resources;
-    private @Nullable Plan base;
     private @Nullable Plan result;
+    private ResourceUnion<IpResource> ip = new ResourceUnion<>();
+    private ResourceUnion<FilterResource> filter = new ResourceUnion<>();
 
     /**
-     * The parts of a view on which the resources depend.
+     * The parts of a view on which the resources depend, apart from the grants of the local nodes.
      *
      * @param exposed the exposed prefixes of this cluster's pods that the node must block
      * @param own null if the node has no usable grant
@@ -43,7 +44,7 @@ final class ClusterSetPlanner {
             SortedSet<Cidr> exposed,
             FabricSettings settings,
             @Nullable NodeGrant own,
-            SortedMap<Subject, Trusted<NodeGrant>> grants,
+            SortedMap<Subject, Trusted<NodeGrant>> connectors,
             SortedMap<Subject, ClusterRoutes> routes) {}
 
     ClusterSetPlanner(HostNetworkSettings config) {
@@ -53,14 +54,10 @@ final class ClusterSetPlanner {
     /**
      * Returns the plan with the resources for other clusters, or the same plan if there are none.
      */
-    @SuppressWarnings("ReferenceEquality") // A plan is replaced whenever it changes.
     Plan addTo(Plan plan, View view) {
         var settings = view.settings();
         if (settings == null || !view.clusterSet().failsClosed()) {
-            inputs = null;
-            resources = null;
-            base = null;
-            result = null;
+            reset();
             return plan;
         }
         var routes = new TreeMap<Subject, ClusterRoutes>();
@@ -70,6 +67,8 @@ final class ClusterSetPlanner {
                     .keySet()
                     .forEach(connector -> routes.put(connector, view.clusterRoutes(connector)));
         }
+        var connectors = new TreeMap<>(view.cloudGrants());
+        connectors.values().removeIf(grant -> !grant.payload().isConnector());
         var own = plan.ownAddress() == null ? null : view.grant(plan.self());
         var next =
                 new Inputs(
@@ -78,34 +77,43 @@ final class ClusterSetPlanner {
                         view.clusterSetRules().exposedCidrs(),
                         settings.payload(),
                         own == null ? null : own.payload(),
-                        view.grants(),
+                        connectors,
                         routes);
-        var current =
-                resources != null && next.equals(inputs)
-                        ? resources
-                        : new ClusterSetResources(next, config);
-        if (result == null || plan != base || current != resources) {
-            var merged = merge(plan, current);
-            result = result != null && merged.equals(result) ? result : merged;
+        if (resources == null || !next.equals(inputs)) {
+            resources = new ClusterSetResources(next, config);
         }
         inputs = next;
-        resources = current;
-        base = plan;
+        resources.update(view.grants());
+        var merged = merge(plan, resources);
+        if (result == null || !merged.equals(result)) {
+            result = merged;
+        }
         return result;
     }
 
-    private static Plan merge(Plan plan, ClusterSetResources resources) {
-        var ip = new TreeMap<>(plan.ip());
-        resources.ip().forEach(ip::putIfAbsent);
-        var filter = new TreeMap<>(plan.filter());
-        resources.filter().forEach(filter::putIfAbsent);
+    void reset() {
+        if (resources != null) {
+            inputs = null;
+            resources = null;
+            result = null;
+            ip = new ResourceUnion<>();
+            filter = new ResourceUnion<>();
+        }
+    }
+
+    private Plan merge(Plan plan, ClusterSetResources added) {
+        var allFilter = filter.of(plan.filter(), added.filter());
         for (var planned : plan.filter().tailMap("skeleton ").values()) {
             if (planned.resource() instanceof FixedRules rules) {
-                var extended = rules.inClusterSet(resources.hasOverlay(), resources.translation());
-                filter.remove(rules.key());
-                filter.put(extended.key(), new PlannedResource<>(extended, planned.reason()));
+                var extended = rules.inClusterSet(added.hasOverlay(), added.translation());
+                allFilter =
+                        allFilter
+                                .with(rules.key(), null)
+                                .with(
+                                        extended.key(),
+                                        new PlannedResource<>(extended, planned.reason()));
             }
         }
-        return plan.with(ip, filter, resources.addTo(plan.cloud()));
+        return plan.with(ip.of(plan.ip(), added.ip()), allFilter, added.addTo(plan.cloud()));
     }
 }

@@ -8,11 +8,13 @@ import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.plan.FilterResource.OverlaySender;
 import io.selvedge.replication.trust.ClusterSetView;
 import io.selvedge.replication.trust.TrustedCluster;
+import io.selvedge.replication.trust.View.Trusted;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -47,8 +49,13 @@ final class ClusterSetResources {
     private final HostNetworkSettings config;
     private final boolean otherCni;
 
-    private final SortedMap<String, PlannedResource<IpResource>> ip = new TreeMap<>();
-    private final SortedMap<String, PlannedResource<FilterResource>> filter = new TreeMap<>();
+    /** The resources that are being planned, until they move to the maps below. */
+    private final Map<String, PlannedResource<IpResource>> ip = new TreeMap<>();
+
+    private final Map<String, PlannedResource<FilterResource>> filter = new TreeMap<>();
+    private final EntriesByNode<String, PlannedResource<IpResource>> allIp;
+    private final EntriesByNode<String, PlannedResource<FilterResource>> allFilter;
+    private PersistentSortedMap<Subject, Trusted<NodeGrant>> grants = PersistentSortedMap.empty();
     private final SortedMap<Cidr, List<IpAddress>> connectorsByPrefix = new TreeMap<>();
 
     /** The IP families of the allowed pairs: true for IPv6, false for IPv4. */
@@ -72,18 +79,44 @@ final class ClusterSetResources {
             }
         }
         failClosed();
+        allIp = new EntriesByNode<>(ip);
+        allFilter = new EntriesByNode<>(filter);
+        ip.clear();
+        filter.clear();
     }
 
-    SortedMap<String, PlannedResource<IpResource>> ip() {
-        return ip;
+    /** Replans the local nodes whose grants have changed. Only a connector plans any. */
+    void update(PersistentSortedMap<Subject, Trusted<NodeGrant>> newGrants) {
+        var own = in.own();
+        var home = set.own();
+        if (own == null || home == null || !own.isConnector()) {
+            return;
+        }
+        for (var node : newGrants.changedKeys(grants)) {
+            if (!node.equals(in.self())) {
+                var grant = newGrants.get(node);
+                if (grant != null) {
+                    addLocalNode(grant.payload(), grant.record(), own, home);
+                }
+                allIp.put(node, ip);
+                allFilter.put(node, filter);
+                ip.clear();
+                filter.clear();
+            }
+        }
+        grants = newGrants;
     }
 
-    SortedMap<String, PlannedResource<FilterResource>> filter() {
-        return filter;
+    PersistentSortedMap<String, PlannedResource<IpResource>> ip() {
+        return allIp.union();
+    }
+
+    PersistentSortedMap<String, PlannedResource<FilterResource>> filter() {
+        return allFilter.union();
     }
 
     boolean hasOverlay() {
-        return ip.containsKey(new IpResource.OverlayDevice().key());
+        return ip().containsKey(new IpResource.OverlayDevice().key());
     }
 
     /** Returns the addresses that this node rewrites in the overlay, or null if there are none. */
@@ -139,8 +172,7 @@ final class ClusterSetResources {
         if (!families.isEmpty()) {
             var reason = new PlanReason("is in a shared Community", home.records());
             addOverlay(reason);
-            in.grants().values().stream()
-                    .filter(grant -> grant.payload().isConnector())
+            in.connectors().values()
                     .forEach(grant ->
                             allowSender(grant.payload().fabricAddress(), ANY_SOURCE, reason));
         }
@@ -174,7 +206,7 @@ final class ClusterSetResources {
                                 .getOrDefault(connector, ClusterRoutes.NONE)
                                 .clusters()
                                 .get(cluster);
-                var grant = in.grants().get(connector);
+                var grant = in.connectors().get(connector);
                 if (route != null && route.state() == state && grant != null) {
                     addresses.addAll(in.settings().cloud().probeAddresses(grant.payload()));
                 }
@@ -204,20 +236,13 @@ final class ClusterSetResources {
                     new IpResource.InboundOverlayRule(v6, HostNetworkSettings.UNDERLAY_PRIORITY),
                     reason);
         }
-        in.grants()
-                .forEach((node, grant) ->
-                        addLocalNode(node, grant.payload(), grant.record(), own, home));
         set.clusters().values().stream()
                 .filter(remote -> set.arePeers(set.self(), remote.name()))
                 .forEach(this::allowRemoteConnectors);
     }
 
     /** Lets another node of this cluster exchange overlay packets with this connector. */
-    private void addLocalNode(
-            Subject node, NodeGrant grant, String record, NodeGrant own, TrustedCluster home) {
-        if (node.equals(in.self())) {
-            return;
-        }
+    private void addLocalNode(NodeGrant grant, String record, NodeGrant own, TrustedCluster home) {
         var reason =
                 new PlanReason("node %s uses the overlay".formatted(grant.name()), List.of(record));
         boolean hasPods =

@@ -5,6 +5,8 @@ package io.selvedge.plan;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.PersistentSortedSet;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
@@ -20,7 +22,7 @@ import java.util.TreeSet;
  *
  * @param pods the pod prefixes whose packets to {@code remoteGateways} are translated
  * @param remotePods the cloud's pod prefixes on an edge, or the edges' pod prefixes on a node in
- *     the cloud
+ *     the cloud; must be {@linkplain Cidr#merged merged}
  * @param remoteGateways the gateway address for each node address of a remote host
  * @param localGateways the gateway address for each node address of the local node
  * @param senders the source addresses for packets to {@code remotePods} that do not come from a
@@ -59,8 +61,8 @@ public record HostNat(
 
     public HostNat {
         pods = Collections.unmodifiableSortedSet(Cidr.merged(pods));
-        remotePods = Collections.unmodifiableSortedSet(Cidr.merged(remotePods));
-        remoteGateways = Collections.unmodifiableSortedMap(new TreeMap<>(remoteGateways));
+        remotePods = PersistentSortedSet.copyOf(remotePods);
+        remoteGateways = PersistentSortedMap.copyOf(remoteGateways);
         localGateways = Collections.unmodifiableSortedMap(new TreeMap<>(localGateways));
         senders = List.copyOf(senders);
         otherClusters = Collections.unmodifiableSortedSet(Cidr.merged(otherClusters));

@@ -5,6 +5,7 @@ package io.selvedge.plan;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -48,7 +49,7 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
         if (cloud.connectorAddresses().isEmpty()) {
             return plan;
         }
-        var ip = new TreeMap<>(plan.ip());
+        var ip = new TreeMap<String, @Nullable PlannedResource<IpResource>>();
         var hops = new HashMap<IpAddress, IpResource.NextHop>();
         for (var connector : cloud.connectorAddresses()) {
             var hop = unresponsive.contains(connector) ? null : hop(connector, cloud.gateways());
@@ -70,11 +71,11 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
                                             "follows the cloud's route to the connector address "
                                                     + connector,
                                             List.of());
-                            ip.remove(new IpResource.EdgeRoute(to, null).key());
+                            ip.put(new IpResource.EdgeRoute(to, null).key(), null);
                             ip.put(route.key(), new PlannedResource<>(route, reason));
                         }));
 
-        return plan.with(ip, plan.filter(), cloud);
+        return plan.with(plan.ip().withAll(ip), plan.filter(), cloud);
     }
 
     private IpResource.@Nullable NextHop hop(IpAddress to, List<IpAddress> gateways) {
@@ -128,10 +129,10 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
         if (overlaps.isEmpty()) {
             return plan;
         }
-        var ip = new TreeMap<>(plan.ip());
-        var filter = new TreeMap<>(plan.filter());
+        var ip = new TreeMap<String, PlannedResource<IpResource>>();
+        var filter = new TreeMap<String, PlannedResource<FilterResource>>();
         var senders = new ArrayList<>(List.of("lo"));
-        for (var planned : plan.ip().values()) {
+        for (var planned : PersistentSortedMap.withPrefix(plan.ip(), "bridge ").values()) {
             if (planned.resource() instanceof IpResource.PodBridge(var bridge, _)) {
                 senders.add(bridge);
             }
@@ -146,12 +147,12 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
             });
             var host = new FilterResource.Underlay(prefix);
             filter.put(host.key(), new PlannedResource<>(host, reason));
-            if (isUnusedByFabric(prefix, view) && !hasRemotePeers(prefix, plan, view)) {
+            if (!view.usesAddressesIn(prefix) && !hasRemotePeers(prefix, plan, view)) {
                 var lan = new FilterResource.Lan(prefix);
                 filter.put(lan.key(), new PlannedResource<>(lan, reason));
             }
         });
-        return plan.with(ip, filter, plan.cloud());
+        return plan.with(plan.ip().withAll(ip), plan.filter().withAll(filter), plan.cloud());
     }
 
     /** Returns whether this node passes traffic to pods of another cluster within the prefix. */
@@ -163,12 +164,5 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
                                 each.resource() instanceof FilterResource.AllowedPair(_, var to)
                                         && to.overlaps(prefix)
                                         && remote.stream().anyMatch(to::overlaps));
-    }
-
-    private static boolean isUnusedByFabric(Cidr prefix, View view) {
-        return view.grants().values().stream()
-                .noneMatch(grant ->
-                        prefix.contains(grant.payload().fabricAddress())
-                                || grant.payload().podCidrs().stream().anyMatch(prefix::overlaps));
     }
 }

@@ -4,6 +4,7 @@ package io.selvedge.plan;
 
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.IpsecResource.OwnKey;
 import io.selvedge.plan.PeerPlan.Daemon;
@@ -30,8 +31,8 @@ final class IncrementalPeerPlanner {
     private final Subject self;
     private final HostNetworkSettings config;
     private final Map<Subject, CachedPeer> cache = new HashMap<>();
-    private SortedMap<Subject, PeerPlan> plans = new TreeMap<>();
-    private final Map<Daemon, SortedMap<String, PlannedResource<IpsecResource>>> resources =
+    private PersistentSortedMap<Subject, PeerPlan> plans = PersistentSortedMap.empty();
+    private final Map<Daemon, PersistentSortedMap<String, PlannedResource<IpsecResource>>> resources =
             new EnumMap<>(Daemon.class);
     private @Nullable Trusted<NodeGrant> own;
     private @Nullable Trusted<FabricSettings> settings;
@@ -71,17 +72,17 @@ final class IncrementalPeerPlanner {
         }
     }
 
-    SortedMap<Subject, PeerPlan> plans() {
+    PersistentSortedMap<Subject, PeerPlan> plans() {
         return plans;
     }
 
-    SortedMap<String, PlannedResource<IpsecResource>> resources(Daemon daemon) {
-        return resources.getOrDefault(daemon, new TreeMap<>());
+    PersistentSortedMap<String, PlannedResource<IpsecResource>> resources(Daemon daemon) {
+        return resources.getOrDefault(daemon, PersistentSortedMap.empty());
     }
 
     void reset() {
         cache.clear();
-        plans = new TreeMap<>();
+        plans = PersistentSortedMap.empty();
         resources.clear();
         own = null;
         settings = null;
@@ -93,14 +94,9 @@ final class IncrementalPeerPlanner {
         boolean replanAll =
                 !own.equals(this.own)
                         || !settings.equals(this.settings)
-                        || changes.relocated().contains(self)
                         || resolver.isAffectedBy(changes);
-        var toReplan = new TreeSet<>(changes.grants().keySet());
-        toReplan.addAll(changes.relocated());
-        if (replanAll) {
-            toReplan.addAll(resolver.candidates());
-            toReplan.addAll(cache.keySet());
-        }
+        var toReplan = new TreeSet<>(replanAll ? resolver.candidates() : changes.grants());
+        toReplan.addAll(replanAll ? cache.keySet() : changes.relocated());
         var here =
                 new TunnelEnd(
                         self,
@@ -156,55 +152,47 @@ final class IncrementalPeerPlanner {
     private void apply(SortedMap<Subject, @Nullable CachedPeer> updates, Trusted<NodeGrant> own) {
         if (!own.equals(this.own)) {
             for (var daemon : Daemon.values()) {
-                resources.put(daemon, withKey(resources(daemon), own));
+                resources.put(daemon, withKey(daemon, own));
             }
         }
         if (updates.isEmpty()) {
             return;
         }
         var before = new ArrayList<@Nullable CachedPeer>();
-        plans = new TreeMap<>(plans);
+        var changed = new TreeMap<Subject, @Nullable PeerPlan>();
         updates.forEach((node, now) -> {
             var was = now == null ? cache.remove(node) : cache.put(node, now);
             before.add(was);
-            if (now == null) {
-                plans.remove(node);
-            } else {
-                plans.put(node, now.plan());
-            }
+            changed.put(node, now == null ? null : now.plan());
         });
+        plans = plans.withAll(changed);
         for (var daemon : Daemon.values()) {
             resources.put(daemon, replaceConnections(daemon, before, updates.values()));
         }
     }
 
-    private static SortedMap<String, PlannedResource<IpsecResource>> withKey(
-            SortedMap<String, PlannedResource<IpsecResource>> resources, Trusted<NodeGrant> own) {
-        var key = new OwnKey(own.payload().ikeKey());
-        var reason = new PlanReason("authenticates this node in IKE", List.of(own.record()));
-        var next = new TreeMap<>(resources);
-        next.values().removeIf(planned -> planned.resource() instanceof OwnKey);
-        next.put(key.key(), new PlannedResource<>(key, reason));
-        return next;
+    private PersistentSortedMap<String, PlannedResource<IpsecResource>> withKey(
+            Daemon daemon, Trusted<NodeGrant> now) {
+        var key = new OwnKey(now.payload().ikeKey());
+        var reason = new PlanReason("authenticates this node in IKE", List.of(now.record()));
+        var previous = own == null ? key : new OwnKey(own.payload().ikeKey());
+        return resources(daemon)
+                .with(previous.key(), null)
+                .with(key.key(), new PlannedResource<>(key, reason));
     }
 
     /**
      * Returns a daemon's resources with the old connections replaced by the new ones. Resource keys
      * never collide, because they contain a hash of the peer's IKE key.
      */
-    private SortedMap<String, PlannedResource<IpsecResource>> replaceConnections(
+    private PersistentSortedMap<String, PlannedResource<IpsecResource>> replaceConnections(
             Daemon daemon,
             Collection<@Nullable CachedPeer> before,
             Collection<@Nullable CachedPeer> after) {
-        var removed = connections(daemon, before);
-        var added = connections(daemon, after);
-        if (removed.isEmpty() && added.isEmpty()) {
-            return resources(daemon);
-        }
-        var next = new TreeMap<>(resources(daemon));
-        removed.forEach(keyed -> next.remove(keyed.key()));
-        added.forEach(keyed -> next.put(keyed.key(), keyed.connection()));
-        return next;
+        var changes = new TreeMap<String, @Nullable PlannedResource<IpsecResource>>();
+        connections(daemon, before).forEach(keyed -> changes.put(keyed.key(), null));
+        connections(daemon, after).forEach(keyed -> changes.put(keyed.key(), keyed.connection()));
+        return resources(daemon).withAll(changes);
     }
 
     private static List<KeyedConnection> connections(

@@ -10,10 +10,6 @@ import io.selvedge.model.Subject;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.replication.trust.View;
 import io.selvedge.replication.trust.View.Trusted;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Objects;
-import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -33,16 +29,14 @@ public final class IncrementalPlanner {
     private final PacketFilterPlanner pairs;
     private final ClusterSetPlanner clusterSet;
     private final RemoteEdgePlanner remoteEdges;
-    private final Map<Subject, IpAddress> authorities = new HashMap<>();
     private SortedSet<IpAddress> rateLimitExempt = new TreeSet<>();
     private @Nullable Trusted<FabricSettings> settings;
     private @Nullable Trusted<NodeGrant> own;
     private @Nullable BaseNodePlan baseline;
-    private @Nullable Parts parts;
-    private @Nullable Plan plan;
+    private @Nullable CloudAccessPlanner cloudAccess;
 
-    /** The last plan, including the additions of {@link CloudAccessPlanner}. */
-    private @Nullable Plan planWithCloud;
+    /** The last plan without the additions for other clusters. */
+    private @Nullable Plan plan;
 
     public IncrementalPlanner(Subject self, HostNetworkSettings config) {
         this.self = self;
@@ -64,11 +58,11 @@ public final class IncrementalPlanner {
                     clusterPaths.addTo(clusterSet.addTo(compute(view), view), view), view);
         } catch (RuntimeException bug) {
             reset();
+            clusterSet.reset();
             throw bug;
         }
     }
 
-    @SuppressWarnings("ReferenceEquality") // Parts are replaced when they change.
     private Plan compute(View view) {
         var settings = supportedSettings(view.settings());
         if (settings == null) {
@@ -90,31 +84,35 @@ public final class IncrementalPlanner {
             return failClosedPlan(BaseNodePlan.of(settings, null, new TreeSet<>(), config));
         }
         var changes = viewDiff.update(view);
-        var baseline = updateBaseline(settings, own, rateLimitExempt(own.payload(), changes));
+        var baseline = updateBaseline(settings, own, rateLimitExempt(own.payload(), view));
         peers.update(view, settings, own, changes);
-        pairs.update(
-                view,
-                own.payload(),
-                settings.payload().cloud().usesForeignCni(own.payload()),
-                baseline,
-                changes);
-        var before = parts;
-        var withoutCloud = assemble(own, baseline);
-        if (settings.payload().cloud().equals(CloudNetwork.NONE)) {
-            return withoutCloud;
+        var grant = own.payload();
+        var mode =
+                new AllowRulePlanner.Mode(
+                        grant.isConnector(),
+                        grant.isRelay(),
+                        settings.payload().cloud().usesForeignCni(grant));
+        pairs.update(view, mode, baseline, changes);
+        var next =
+                new Plan(
+                        self,
+                        grant.fabricAddress(),
+                        baseline.ip(),
+                        pairs.filter(),
+                        baseline.cni(),
+                        peers.resources(Daemon.RELAY),
+                        peers.resources(Daemon.DIRECT),
+                        peers.plans(),
+                        CloudPlan.NONE,
+                        ClusterPathPlan.NONE,
+                        pairs.relayReasons());
+        if (cloudAccess != null) {
+            next = cloudAccess.addTo(next, view);
         }
-        boolean moved =
-                settings.payload().hasStandby()
-                        && planWithCloud != null
-                        && !planWithCloud.cloud().connectorAddresses().isEmpty()
-                        && !changes.relocated().isEmpty();
-        if (planWithCloud == null || parts != before || !changes.grants().isEmpty() || moved) {
-            var next =
-                    new CloudAccessPlanner(withoutCloud, view, settings, own.payload(), config)
-                            .plan();
-            planWithCloud = next.equals(planWithCloud) ? planWithCloud : next;
+        if (plan == null || !next.equals(plan)) {
+            plan = next;
         }
-        return Objects.requireNonNull(planWithCloud);
+        return plan;
     }
 
     private @Nullable Trusted<FabricSettings> supportedSettings(
@@ -163,20 +161,15 @@ public final class IncrementalPlanner {
                 trusted.record());
     }
 
-    private SortedSet<IpAddress> rateLimitExempt(NodeGrant own, ViewDiff.Changes changes) {
-        changes.grants()
-                .forEach((node, change) -> {
-                    var grant = change.after();
-                    if (grant != null && grant.payload().hasAuthority()) {
-                        authorities.put(node, grant.payload().fabricAddress());
-                    } else {
-                        authorities.remove(node);
-                    }
-                });
+    private static SortedSet<IpAddress> rateLimitExempt(NodeGrant own, View view) {
         var all = new TreeSet<IpAddress>();
         if (own.isConnectorOrAuthority()) {
             all.add(own.fabricAddress());
-            all.addAll(authorities.values());
+            for (var grant : view.cloudGrants().values()) {
+                if (grant.payload().hasAuthority()) {
+                    all.add(grant.payload().fabricAddress());
+                }
+            }
         }
         return all;
     }
@@ -191,57 +184,16 @@ public final class IncrementalPlanner {
                 || !own.equals(this.own)
                 || !rateLimitExempt.equals(this.rateLimitExempt)) {
             current = BaseNodePlan.of(settings, own, rateLimitExempt, config);
+            cloudAccess =
+                    settings.payload().cloud().equals(CloudNetwork.NONE)
+                            ? null
+                            : new CloudAccessPlanner(settings, own.payload(), config);
         }
         this.settings = settings;
         this.own = own;
         this.rateLimitExempt = rateLimitExempt;
         baseline = current;
         return current;
-    }
-
-    private Plan assemble(Trusted<NodeGrant> own, BaseNodePlan baseline) {
-        var next =
-                new Parts(
-                        baseline,
-                        pairs.filter(),
-                        peers.resources(Daemon.RELAY),
-                        peers.resources(Daemon.DIRECT),
-                        peers.plans());
-        if (plan == null || parts == null || !next.isSame(parts)) {
-            parts = next;
-            plan = next.plan(self, own.payload().fabricAddress());
-        }
-        return plan;
-    }
-
-    /** The immutable parts from which a plan is assembled. */
-    private record Parts(
-            BaseNodePlan baseline,
-            SortedMap<String, PlannedResource<FilterResource>> filter,
-            SortedMap<String, PlannedResource<IpsecResource>> relay,
-            SortedMap<String, PlannedResource<IpsecResource>> direct,
-            SortedMap<Subject, PeerPlan> peers) {
-        @SuppressWarnings("ReferenceEquality") // A map is replaced whenever it changes.
-        boolean isSame(Parts other) {
-            return baseline == other.baseline
-                    && filter == other.filter
-                    && relay == other.relay
-                    && direct == other.direct
-                    && peers == other.peers;
-        }
-
-        Plan plan(Subject self, IpAddress address) {
-            return new Plan(
-                    self,
-                    address,
-                    baseline.ip(),
-                    filter,
-                    baseline.cni(),
-                    relay,
-                    direct,
-                    peers,
-                    CloudPlan.NONE);
-        }
     }
 
     private Plan failClosedPlan(BaseNodePlan baseline) {
@@ -261,12 +213,10 @@ public final class IncrementalPlanner {
         viewDiff.reset();
         peers.reset();
         pairs.reset();
-        authorities.clear();
         settings = null;
         own = null;
         baseline = null;
-        parts = null;
+        cloudAccess = null;
         plan = null;
-        planWithCloud = null;
     }
 }

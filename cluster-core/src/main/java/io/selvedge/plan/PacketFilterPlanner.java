@@ -3,27 +3,26 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Payload.Community;
-import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Subject;
+import io.selvedge.plan.AllowRulePlanner.Mode;
+import io.selvedge.plan.AllowRulePlanner.Party;
 import io.selvedge.plan.FilterResource.AllowedPair;
-import io.selvedge.plan.ViewDiff.Change;
 import io.selvedge.plan.ViewDiff.Changes;
 import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.Trusted;
 import java.util.ArrayList;
-import java.util.NavigableMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Incrementally maintains the packet filter of a node's plan: the fixed rules and the pairs of pod
- * CIDRs that may exchange traffic. A pair is recomputed only if the grant or a Community of one of
- * its nodes changed. The map is replaced rather than modified, so plans can share it.
+ * CIDRs that may exchange traffic. A node's pairs are recomputed only if its pod CIDRs, its access
+ * to the cloud or its memberships changed. Any other new version of a record updates only the pairs
+ * whose reasons cite that record.
  *
  * <p>A connector stores the pairs of the whole fabric, which is m(m-1) pairs for a Community of m
  * nodes. At about 200 bytes per pair, this quadratic growth limits the size of a Community.
@@ -31,120 +30,148 @@ import org.jspecify.annotations.Nullable;
  */
 final class PacketFilterPlanner {
     private final Subject self;
-    private final SortedSet<Subject> cloud = new TreeSet<>();
-    private SortedMap<String, PlannedResource<FilterResource>> filter = new TreeMap<>();
+    private PersistentSortedMap<String, PlannedResource<FilterResource>> filter =
+            PersistentSortedMap.empty();
+    private PersistentSortedMap<String, PlanReason> relayReasons = PersistentSortedMap.empty();
     private @Nullable BaseNodePlan baseline;
-    private boolean isConnector;
-    private boolean otherCni;
-    private boolean isRelayEdge;
+    private @Nullable Mode mode;
 
     PacketFilterPlanner(Subject self) {
         this.self = self;
     }
 
-    SortedMap<String, PlannedResource<FilterResource>> filter() {
+    PersistentSortedMap<String, PlannedResource<FilterResource>> filter() {
         return filter;
     }
 
+    /** Returns the value for {@link Plan#relayReasons}. */
+    PersistentSortedMap<String, PlanReason> relayReasons() {
+        return relayReasons;
+    }
+
     void reset() {
-        cloud.clear();
-        filter = new TreeMap<>();
+        filter = PersistentSortedMap.empty();
+        relayReasons = PersistentSortedMap.empty();
         baseline = null;
     }
 
+    /** Updates the filter for the given changes. */
+    void update(View view, Mode newMode, BaseNodePlan newBaseline, Changes changes) {
+        var before = changes.before();
+        var rules = new AllowRulePlanner(self, view, newMode);
+        if (before == null
+                || !newMode.equals(mode)
+                || (newMode.relayEdge() && !AllowRulePlanner.hasSamePairs(self, before, view))) {
+            filter = newBaseline.filter();
+            relayReasons = PersistentSortedMap.empty();
+            mode = newMode;
+            addPairs(rules, newMode.relays() ? view.grants().keySet() : Set.of(self));
+            updateRelayReasons(rules, view.communities().keySet());
+        } else if (!changes.grants().isEmpty()
+                || !changes.communities().isEmpty()
+                || !newBaseline.equals(baseline)) {
+            var changed = nodesWithOtherPairs(before, view, changes);
+            removeStale(before, changed, newBaseline);
+            addPairs(rules, changed);
+            updateReasons(rules, changes, changed);
+            updateRelayReasons(rules, changes.communities());
+        }
+        baseline = newBaseline;
+    }
+
+    private static Set<Subject> nodesWithOtherPairs(View before, View view, Changes changes) {
+        var nodes = new TreeSet<>(changes.grants());
+        for (var name : changes.communities()) {
+            var old = listedMembers(before, name);
+            var now = listedMembers(view, name);
+            old.stream().filter(node -> !now.contains(node)).forEach(nodes::add);
+            now.stream().filter(node -> !old.contains(node)).forEach(nodes::add);
+        }
+        nodes.removeIf(node -> AllowRulePlanner.hasSamePairs(node, before, view));
+        return nodes;
+    }
+
+    /** Removes the pairs of the nodes' previous pod CIDRs, and replaces the baseline. */
+    private void removeStale(View before, Set<Subject> nodes, BaseNodePlan newBaseline) {
+        var changes = new TreeMap<String, @Nullable PlannedResource<FilterResource>>();
+        for (var node : nodes) {
+            var grant = before.grant(node);
+            for (var cidr : grant == null ? Set.<Cidr>of() : grant.payload().podCidrs()) {
+                // A pair exists in both directions or not at all, and no two nodes share a CIDR.
+                PersistentSortedMap.withPrefix(filter, AllowedPair.key(cidr.toString(), ""))
+                        .forEach((key, planned) -> {
+                            changes.put(key, null);
+                            changes.put(((AllowedPair) planned.resource()).reversed().key(), null);
+                        });
+            }
+        }
+        if (baseline != null && (nodes.contains(self) || !baseline.equals(newBaseline))) {
+            baseline.filter().keySet().forEach(key -> changes.put(key, null));
+            changes.putAll(newBaseline.filter());
+        }
+        filter = filter.withAll(changes);
+    }
+
+    /** Adds all pairs of the nodes, in one batch of mostly adjacent keys for each node. */
+    private void addPairs(AllowRulePlanner rules, Set<Subject> nodes) {
+        var included = new HashSet<>(nodes);
+        for (var node : nodes) {
+            var party = rules.party(node);
+            if (party != null) {
+                var partners = new ArrayList<>(rules.cloudPartners(party));
+                for (var community : party.communities()) {
+                    partners.addAll(rules.communityPartners(party, community));
+                }
+                allow(rules, party, partners, included);
+            }
+        }
+    }
+
+    /** Updates the pairs whose reasons cite a record of which only the version has changed. */
+    private void updateReasons(AllowRulePlanner rules, Changes changes, Set<Subject> done) {
+        for (var node : changes.grants()) {
+            var party = done.contains(node) ? null : rules.party(node);
+            if (party != null) {
+                allow(rules, party, rules.cloudPartners(party), Set.of());
+            }
+        }
+        var own = changes.communities().isEmpty() ? null : rules.party(self);
+        if (own != null) {
+            own.communities().stream()
+                    .filter(changes.communities()::contains)
+                    .forEach(name ->
+                            allow(rules, own, rules.communityPartners(own, name), Set.of()));
+        }
+    }
+
     /**
-     * Updates the filter for the given changes.
+     * Adds the pairs between a node and its partners.
      *
-     * @param otherCni whether the local pods use another CNI plugin, in which case they are not
-     *     part of any pair
+     * @param included the partners for which another call adds the opposite direction
      */
-    void update(
-            View view, NodeGrant own, boolean otherCni, BaseNodePlan baseline, Changes changes) {
-        changes.grants().forEach(this::trackCloudNode);
-        boolean rebuild =
-                own.isConnector() != isConnector
-                        || otherCni != this.otherCni
-                        || ((isRelayEdge || own.isRelay()) && changes.grants().containsKey(self));
-        isRelayEdge = own.isRelay();
-        this.otherCni = otherCni;
-        isConnector = own.isConnector();
-        var touched = rebuild ? new TreeSet<>(view.grants().keySet()) : touched(changes);
-        if (touched.isEmpty() && baseline.equals(this.baseline)) {
-            return;
+    private void allow(
+            AllowRulePlanner rules, Party party, List<Party> partners, Set<Subject> included) {
+        var pairs = new TreeMap<String, PlannedResource<FilterResource>>();
+        for (var partner : partners) {
+            rules.allow(party, partner, pairs);
+            if (!included.contains(partner.node())) {
+                rules.allow(partner, party, pairs);
+            }
         }
-        var next =
-                rebuild
-                        ? new TreeMap<String, PlannedResource<FilterResource>>()
-                        : new TreeMap<>(filter);
-        if (!rebuild) {
-            stale(view, changes, touched).forEach(cidr -> removePairs(next, cidr));
-        }
-        if (this.baseline != null) {
-            next.keySet().removeAll(this.baseline.filter().keySet());
-        }
-        next.putAll(baseline.filter());
-        new AllowRulePlanner(self, view, isConnector, touched, next)
-                .allow(otherCni ? Set.of() : cloud);
-        filter = next;
-        this.baseline = baseline;
+        filter = filter.withAll(pairs);
     }
 
-    private void trackCloudNode(Subject node, Change<NodeGrant> change) {
-        if (change.after() != null && !change.after().payload().isEdge()) {
-            cloud.add(node);
-        } else {
-            cloud.remove(node);
+    private void updateRelayReasons(AllowRulePlanner rules, Set<String> communities) {
+        if (mode != null && mode.relays()) {
+            for (var name : communities) {
+                relayReasons =
+                        relayReasons.with(AllowRulePlanner.rule(name), rules.completeReason(name));
+            }
         }
     }
 
-    /**
-     * Returns the nodes whose allow rules must be recomputed, because their grant or one of their
-     * Communities changed.
-     */
-    private static SortedSet<Subject> touched(Changes changes) {
-        var touched = new TreeSet<>(changes.grants().keySet());
-        changes.communities()
-                .values()
-                .forEach(change -> {
-                    touched.addAll(members(change.before()));
-                    touched.addAll(members(change.after()));
-                });
-        return touched;
-    }
-
-    /**
-     * Returns the old and new pod CIDRs of the changed nodes, whose allow rules must be removed
-     * before they are recomputed. No two nodes in a view share a CIDR.
-     */
-    private static SortedSet<Cidr> stale(View view, Changes changes, Set<Subject> touched) {
-        var stale = new TreeSet<Cidr>();
-        touched.forEach(node -> stale.addAll(pods(view.grant(node))));
-        changes.grants().values().forEach(change -> stale.addAll(pods(change.before())));
-        return stale;
-    }
-
-    private static void removePairs(
-            NavigableMap<String, PlannedResource<FilterResource>> filter, Cidr cidr) {
-        // Invariant: a pair exists in both directions or not at all. The key range below works
-        // because '!' directly follows ' ' in ASCII.
-        var first = AllowedPair.key(cidr.toString(), "");
-        var range = filter.subMap(first, first.substring(0, first.length() - 1) + "!");
-        var reverseKeys = new ArrayList<String>(range.size());
-        range.values()
-                .forEach(planned -> {
-                    if (planned.resource() instanceof AllowedPair pair) {
-                        reverseKeys.add(pair.reversed().key());
-                    }
-                });
-        range.clear();
-        reverseKeys.forEach(filter::remove);
-    }
-
-    private static Set<Cidr> pods(@Nullable Trusted<NodeGrant> grant) {
-        return grant == null ? Set.of() : grant.payload().podCidrs();
-    }
-
-    private static Set<Subject> members(@Nullable Trusted<Community> community) {
-        return community == null ? Set.of() : community.payload().members();
+    private static Set<Subject> listedMembers(View view, String community) {
+        var record = view.communities().get(community);
+        return record == null ? Set.of() : record.payload().members();
     }
 }

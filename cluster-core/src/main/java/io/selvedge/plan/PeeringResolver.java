@@ -7,7 +7,6 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.ViewDiff.Changes;
 import io.selvedge.replication.trust.View;
-import java.util.Collections;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -68,12 +67,16 @@ final class PeeringResolver {
     }
 
     /**
-     * Returns whether the changes can affect peerings with nodes whose own grants did not change.
+     * Returns whether the changes can affect the tunnels to nodes whose own records did not change.
      * Assumes that the settings and the local node's grant are unchanged.
      */
     boolean isAffectedBy(Changes changes) {
-        return !Collections.disjoint(changes.communities().keySet(), own.communities())
-                || !Collections.disjoint(changes.grants().keySet(), settings.connectors().keySet());
+        // A connector peers with every node, and its tunnels do not depend on its own endpoint.
+        return !isConnector()
+                && (changes.relocated().contains(self)
+                        || own.communities().stream().anyMatch(changes.communities()::contains)
+                        || settings.connectors().keySet().stream()
+                                .anyMatch(changes.grants()::contains));
     }
 
     private boolean isConnector(Subject node) {

@@ -3,9 +3,9 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Subject;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -15,31 +15,52 @@ import org.jspecify.annotations.Nullable;
 /**
  * The desired state of one node: all resources that its host should have, each with a reason and
  * indexed by resource key, and the peers that the node should reach. Equal views give equal plans.
+ * Successive plans share their unchanged entries, so comparing them costs only their difference.
  *
  * @param ownAddress the node's fabric address; null while the node has no grant
  * @param relay the resources of the IKE daemon for tunnels to connectors
  * @param direct the resources of the IKE daemon for direct tunnels
  * @param peers the plan for each peer, by subject
  * @param clusterPaths the remote clusters to reach; their connections are part of {@code relay}
+ * @param relayReasons the complete reasons for the pairs that this node only relays, by rule; see
+ *     {@link #reasonFor}
  */
 public record Plan(
         Subject self,
         @Nullable IpAddress ownAddress,
-        SortedMap<String, PlannedResource<IpResource>> ip,
-        SortedMap<String, PlannedResource<FilterResource>> filter,
-        SortedMap<String, PlannedResource<Conflist>> cni,
-        SortedMap<String, PlannedResource<IpsecResource>> relay,
-        SortedMap<String, PlannedResource<IpsecResource>> direct,
-        SortedMap<Subject, PeerPlan> peers,
+        PersistentSortedMap<String, PlannedResource<IpResource>> ip,
+        PersistentSortedMap<String, PlannedResource<FilterResource>> filter,
+        PersistentSortedMap<String, PlannedResource<Conflist>> cni,
+        PersistentSortedMap<String, PlannedResource<IpsecResource>> relay,
+        PersistentSortedMap<String, PlannedResource<IpsecResource>> direct,
+        PersistentSortedMap<Subject, PeerPlan> peers,
         CloudPlan cloud,
-        ClusterPathPlan clusterPaths) {
-    public Plan {
-        ip = Collections.unmodifiableSortedMap(ip);
-        filter = Collections.unmodifiableSortedMap(filter);
-        cni = Collections.unmodifiableSortedMap(cni);
-        relay = Collections.unmodifiableSortedMap(relay);
-        direct = Collections.unmodifiableSortedMap(direct);
-        peers = Collections.unmodifiableSortedMap(peers);
+        ClusterPathPlan clusterPaths,
+        PersistentSortedMap<String, PlanReason> relayReasons) {
+    /** Creates a plan without relayed pairs from any sorted maps. */
+    public Plan(
+            Subject self,
+            @Nullable IpAddress ownAddress,
+            SortedMap<String, PlannedResource<IpResource>> ip,
+            SortedMap<String, PlannedResource<FilterResource>> filter,
+            SortedMap<String, PlannedResource<Conflist>> cni,
+            SortedMap<String, PlannedResource<IpsecResource>> relay,
+            SortedMap<String, PlannedResource<IpsecResource>> direct,
+            SortedMap<Subject, PeerPlan> peers,
+            CloudPlan cloud,
+            ClusterPathPlan clusterPaths) {
+        this(
+                self,
+                ownAddress,
+                PersistentSortedMap.copyOf(ip),
+                PersistentSortedMap.copyOf(filter),
+                PersistentSortedMap.copyOf(cni),
+                PersistentSortedMap.copyOf(relay),
+                PersistentSortedMap.copyOf(direct),
+                PersistentSortedMap.copyOf(peers),
+                cloud,
+                clusterPaths,
+                PersistentSortedMap.empty());
     }
 
     /** Creates a plan without remote clusters. */
@@ -56,19 +77,29 @@ public record Plan(
         this(self, ownAddress, ip, filter, cni, relay, direct, peers, cloud, ClusterPathPlan.NONE);
     }
 
+    /**
+     * Returns the reason for one of this plan's resources, with all its records. A pair between two
+     * other nodes names only its rule, because a new version of a Community would otherwise change
+     * all pairs of its members.
+     */
+    public PlanReason reasonFor(PlannedResource<?> planned) {
+        var reason = planned.reason();
+        return reason.records().isEmpty()
+                ? relayReasons.getOrDefault(reason.rule(), reason)
+                : reason;
+    }
+
     /** Returns a copy with paths to remote clusters and the IKE connections that they need. */
     Plan with(ClusterPathPlan paths, Map<String, PlannedResource<IpsecResource>> connections) {
-        var otherRelay = new TreeMap<>(relay);
-        otherRelay.putAll(connections);
-        return withTunnels(ip, otherRelay, direct, peers, paths);
+        return withTunnels(ip, relay.withAll(connections), direct, peers, paths);
     }
 
     /** Returns a copy with different tunnels and the IP resources that they need. */
     Plan withTunnels(
-            SortedMap<String, PlannedResource<IpResource>> otherIp,
-            SortedMap<String, PlannedResource<IpsecResource>> otherRelay,
-            SortedMap<String, PlannedResource<IpsecResource>> otherDirect,
-            SortedMap<Subject, PeerPlan> otherPeers,
+            PersistentSortedMap<String, PlannedResource<IpResource>> otherIp,
+            PersistentSortedMap<String, PlannedResource<IpsecResource>> otherRelay,
+            PersistentSortedMap<String, PlannedResource<IpsecResource>> otherDirect,
+            PersistentSortedMap<Subject, PeerPlan> otherPeers,
             ClusterPathPlan paths) {
         return new Plan(
                 self,
@@ -80,7 +111,8 @@ public record Plan(
                 otherDirect,
                 otherPeers,
                 cloud,
-                paths);
+                paths,
+                relayReasons);
     }
 
     /**
@@ -91,18 +123,16 @@ public record Plan(
         if (clusterPaths.edges().isEmpty()) {
             return this;
         }
-        var all = new TreeMap<>(peers);
-        all.putAll(clusterPaths.edges());
-        return withTunnels(ip, relay, direct, all, clusterPaths);
+        return withTunnels(ip, relay, direct, peers.withAll(clusterPaths.edges()), clusterPaths);
     }
 
     /** Returns whether both plans require the same resources on the host, ignoring the reasons. */
     public boolean hasSameResources(Plan other) {
-        return ip.keySet().equals(other.ip.keySet())
-                && filter.keySet().equals(other.filter.keySet())
-                && cni.keySet().equals(other.cni.keySet())
-                && relay.keySet().equals(other.relay.keySet())
-                && direct.keySet().equals(other.direct.keySet())
+        return ip.hasSameKeys(other.ip)
+                && filter.hasSameKeys(other.filter)
+                && cni.hasSameKeys(other.cni)
+                && relay.hasSameKeys(other.relay)
+                && direct.hasSameKeys(other.direct)
                 && cloud.equals(other.cloud);
     }
 
@@ -111,8 +141,8 @@ public record Plan(
      * tunnels.
      */
     Plan with(
-            SortedMap<String, PlannedResource<IpResource>> otherIp,
-            SortedMap<String, PlannedResource<FilterResource>> otherFilter,
+            PersistentSortedMap<String, PlannedResource<IpResource>> otherIp,
+            PersistentSortedMap<String, PlannedResource<FilterResource>> otherFilter,
             CloudPlan otherCloud) {
         return new Plan(
                 self,
@@ -124,7 +154,8 @@ public record Plan(
                 direct,
                 peers,
                 otherCloud,
-                clusterPaths);
+                clusterPaths,
+                relayReasons);
     }
 
     /**
@@ -135,13 +166,18 @@ public record Plan(
         if (moved.isEmpty()) {
             return this;
         }
-        var otherPeers = new TreeMap<>(peers);
-        var otherRelay = new TreeMap<>(relay);
+        var otherPeers = peers;
+        var otherRelay = relay;
         for (var peer : moved) {
-            var previous = Objects.requireNonNull(otherPeers.put(peer.peer(), peer));
+            var previous = Objects.requireNonNull(peers.get(peer.peer()));
             var connection = Objects.requireNonNull(peer.connection());
-            otherRelay.remove(Objects.requireNonNull(previous.connection()).key());
-            otherRelay.put(connection.key(), new PlannedResource<>(connection, peer.reason()));
+            otherPeers = otherPeers.with(peer.peer(), peer);
+            otherRelay =
+                    otherRelay
+                            .with(Objects.requireNonNull(previous.connection()).key(), null)
+                            .with(
+                                    connection.key(),
+                                    new PlannedResource<>(connection, peer.reason()));
         }
         return withTunnels(ip, otherRelay, direct, otherPeers, clusterPaths);
     }
@@ -150,16 +186,16 @@ public record Plan(
      * Indexes resources by key. If two rules plan the same resource, the reason of the first rule
      * is used.
      */
-    static <R extends HostResource> SortedMap<String, PlannedResource<R>> byKey(
+    static <R extends HostResource> PersistentSortedMap<String, PlannedResource<R>> byKey(
             Collection<PlannedResource<R>> resources) {
         var map = new TreeMap<String, PlannedResource<R>>();
         resources.forEach(planned -> map.putIfAbsent(planned.resource().key(), planned));
-        return map;
+        return PersistentSortedMap.copyOf(map);
     }
 
     /** Returns whether the plan assigns the address to the host. */
     public boolean hasAddress(IpAddress address) {
-        return ip.values().stream()
+        return PersistentSortedMap.withPrefix(ip, "address ").values().stream()
                 .anyMatch(each ->
                         each.resource() instanceof IpResource.Address assigned
                                 && assigned.address().equals(address));

@@ -163,8 +163,8 @@ final class RemoteEdgePlanner {
                             relayed.put(edge, problem);
                         }
                     });
-            var ip = new TreeMap<>(plan.ip());
-            var direct = new TreeMap<>(plan.direct());
+            var ip = new TreeMap<String, PlannedResource<IpResource>>();
+            var direct = new TreeMap<String, PlannedResource<IpsecResource>>();
             var probes = new PlanReason("probes verify the tunnels to remote edges", List.of());
             for (var peer : edges.values()) {
                 var connection = peer.connection();
@@ -177,9 +177,9 @@ final class RemoteEdgePlanner {
                 }
             }
             return plan.withTunnels(
-                    ip,
+                    plan.ip().withAll(ip),
                     plan.relay(),
-                    direct,
+                    plan.direct().withAll(direct),
                     plan.peers(),
                     plan.clusterPaths().withEdges(edges, relayed));
         }

@@ -4,6 +4,8 @@ package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.Subject;
 import io.selvedge.plan.IpsecResource.Connection;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -71,6 +73,9 @@ public record UplinkChoice(
      * host's routes already give that result.
      */
     public Plan applyTo(Plan plan, HostNetwork host) {
+        if (selected.isEmpty() && managed.isEmpty() && !exhausted) {
+            return plan;
+        }
         var moved =
                 plan.withRemoteEdgesAsPeers().peers().values().stream()
                         .filter(peer -> usesDefaultRoute(peer, host))
@@ -83,17 +88,22 @@ public record UplinkChoice(
         if (moved.isEmpty() && managed.isEmpty()) {
             return plan;
         }
-        var ip = new TreeMap<>(plan.ip());
-        var peers = new TreeMap<>(plan.peers());
-        var relay = new TreeMap<>(plan.relay());
-        var direct = new TreeMap<>(plan.direct());
-        var edges = new TreeMap<>(plan.clusterPaths().edges());
+        // These maps collect the changes to the plan, with null for a removal.
+        var ip = new TreeMap<String, PlannedResource<IpResource>>();
+        var peers = new TreeMap<Subject, @Nullable PeerPlan>();
+        var relay = new TreeMap<String, @Nullable PlannedResource<IpsecResource>>();
+        var direct = new TreeMap<String, @Nullable PlannedResource<IpsecResource>>();
+        var edges = new TreeMap<Subject, @Nullable PeerPlan>();
         var relayedEdges = new TreeMap<>(plan.clusterPaths().relayedEdges());
         for (var peer : moved) {
             var planned = peer.isRemoteEdge() ? edges : peers;
-            var daemon = peer.daemon() == PeerPlan.Daemon.RELAY ? relay : direct;
-            var previous =
-                    peer.connection() == null ? null : daemon.remove(peer.connection().key());
+            boolean isRelay = peer.daemon() == PeerPlan.Daemon.RELAY;
+            var daemon = isRelay ? relay : direct;
+            var key = peer.connection() == null ? null : peer.connection().key();
+            var previous = (isRelay ? plan.relay() : plan.direct()).get(key);
+            if (key != null) {
+                daemon.put(key, null);
+            }
             var connection = connectionOnUplink(peer);
             // Drop the peer if no selected uplink reaches it. Its tunnel would otherwise follow the
             // host's routes, possibly through an uplink whose data budget is exhausted.
@@ -101,7 +111,7 @@ public record UplinkChoice(
                     || (!barred.isEmpty()
                             && connection != null
                             && connection.localAddress() == null)) {
-                planned.remove(peer.peer());
+                planned.put(peer.peer(), null);
                 if (peer.isRemoteEdge()) {
                     relayedEdges.put(
                             peer.peer(), "no uplink with a remaining data budget reaches it");
@@ -115,7 +125,15 @@ public record UplinkChoice(
         }
         rules().forEach(each -> put(each, "uplinks are listed in the node's settings", ip));
         return plan.withTunnels(
-                ip, relay, direct, peers, plan.clusterPaths().withEdges(edges, relayedEdges));
+                plan.ip().withAll(ip),
+                plan.relay().withAll(relay),
+                plan.direct().withAll(direct),
+                plan.peers().withAll(peers),
+                plan.clusterPaths()
+                        .withEdges(
+                                PersistentSortedMap.copyOf(plan.clusterPaths().edges())
+                                        .withAll(edges),
+                                relayedEdges));
     }
 
     /**

@@ -116,28 +116,26 @@ public final class ChangeReporter {
         }
         if (before == null) {
             reports.addAll(PeerListChunker.of(next.peers()));
+            unobserved.addAll(next.peers().keySet());
+            return reports;
         }
-        var peers = before == null ? Map.<Subject, PeerPlan>of() : before.peers();
-        next.peers()
-                .forEach((peer, planned) -> {
-                    if (before == null) {
-                        unobserved.add(peer);
-                    } else if (!peers.containsKey(peer)) {
-
-                        reports.add(
-                                tunnel(peer, Stage.PLANNED, Way.NONE, cause("planned", planned)));
-                    }
-                });
-        peers.forEach((peer, planned) -> {
-            if (!next.peers().containsKey(peer)) {
+        var changed = next.peers().changedKeys(before.peers());
+        for (var peer : changed) {
+            var planned = next.peers().get(peer);
+            if (planned != null && !before.peers().containsKey(peer)) {
+                reports.add(tunnel(peer, Stage.PLANNED, Way.NONE, cause("planned", planned)));
+            }
+        }
+        for (var peer : changed) {
+            var planned = before.peers().get(peer);
+            if (planned != null && !next.peers().containsKey(peer)) {
                 pathStates.remove(peer);
                 tunnelHealth.remove(peer);
                 unobserved.remove(peer);
-
                 reports.add(
                         tunnel(peer, Stage.REMOVED, Way.NONE, cause("no longer planned", planned)));
             }
-        });
+        }
         return reports;
     }
 

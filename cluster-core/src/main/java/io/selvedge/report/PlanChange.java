@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Report;
 import io.selvedge.model.ReportCause;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlannedResource;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,40 +29,46 @@ final class PlanChange {
      */
     static Report.@Nullable PlanChanged between(@Nullable Plan before, Plan next) {
         var change = new PlanChange();
-        change.count(before == null ? new TreeMap<>() : before.ip(), next.ip());
-        change.count(before == null ? new TreeMap<>() : before.filter(), next.filter());
-        change.count(before == null ? new TreeMap<>() : before.cni(), next.cni());
-        change.count(before == null ? new TreeMap<>() : before.relay(), next.relay());
-        change.count(before == null ? new TreeMap<>() : before.direct(), next.direct());
+        change.count(before, next, Plan::ip);
+        change.count(before, next, Plan::filter);
+        change.count(before, next, Plan::cni);
+        change.count(before, next, Plan::relay);
+        change.count(before, next, Plan::direct);
         var cause = change.addedFor != null ? change.addedFor : change.removedFor;
         return cause == null ? null : new Report.PlanChanged(change.added, change.removed, cause);
     }
 
-    @SuppressWarnings("ReferenceEquality") // Plans share their unchanged maps.
     private <R extends HostResource> void count(
-            SortedMap<String, PlannedResource<R>> before,
-            SortedMap<String, PlannedResource<R>> now) {
-        if (before == now) {
+            @Nullable Plan before,
+            Plan next,
+            Function<Plan, PersistentSortedMap<String, PlannedResource<R>>> part) {
+        var now = part.apply(next);
+        if (before == null) {
+            now.values().forEach(planned -> countAdded(next, planned));
             return;
         }
-        now.forEach((key, planned) -> {
-            if (!before.containsKey(key)) {
-                added++;
-                if (addedFor == null) {
-                    var reason = planned.reason();
-                    addedFor = ReportCause.of(reason.rule(), reason.records());
-                }
-            }
-        });
-        before.forEach((key, planned) -> {
-            if (!now.containsKey(key)) {
+        var old = part.apply(before);
+        for (var key : now.changedKeys(old)) {
+            var planned = now.get(key);
+            var previous = old.get(key);
+            if (planned != null && previous == null) {
+                countAdded(next, planned);
+            } else if (planned == null && previous != null) {
                 removed++;
                 if (removedFor == null) {
-                    var reason = planned.reason();
+                    var reason = before.reasonFor(previous);
                     removedFor =
                             ReportCause.of("no longer applies: " + reason.rule(), reason.records());
                 }
             }
-        });
+        }
+    }
+
+    private void countAdded(Plan plan, PlannedResource<?> planned) {
+        added++;
+        if (addedFor == null) {
+            var reason = plan.reasonFor(planned);
+            addedFor = ReportCause.of(reason.rule(), reason.records());
+        }
     }
 }

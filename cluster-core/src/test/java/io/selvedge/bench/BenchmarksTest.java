@@ -62,5 +62,9 @@ class BenchmarksTest {
         var moved = benchmark.afterAnEndpointMoved();
         assertThat(moved).isEqualTo(benchmark.full());
         assertThat(benchmark.afterAGrantChanged()).isEqualTo(benchmark.full()).isNotEqualTo(moved);
+        assertThat(benchmark.afterANodeWasAddedOrRemoved().peers()).hasSize(99);
+        assertThat(benchmark.afterANodeWasAddedOrRemoved().peers()).hasSize(100);
+        assertThat(benchmark.afterACommunityChanged().peers()).hasSize(99);
+        assertThat(benchmark.afterACommunityChanged().peers()).hasSize(100);
     }
 }

@@ -64,6 +64,31 @@ final class LargeFabric {
         return Map.of(new Scope.OfNode(subject(number)), node(number, sequence, 1));
     }
 
+    /** Returns a node's scope, which is empty for an even sequence number. */
+    Map<Scope, List<DecodedRecord>> addedOrRemoved(int number, long sequence) {
+        return sequence % 2 == 0
+                ? Map.of(new Scope.OfNode(subject(number)), List.of())
+                : granted(number, sequence);
+    }
+
+    /** Returns the first Community, which lacks its last member for an even sequence number. */
+    Map<Scope, List<DecodedRecord>> regrouped(long sequence) {
+        var record = community(0, sequence % 2 == 0 ? community - 1 : community, sequence);
+        return Map.of(record.header().scope(), List.of(record));
+    }
+
+    /** Returns the records in the fabric's scope after a node's key was revoked. */
+    Map<Scope, List<DecodedRecord>> revoked(int number) {
+        var revocation =
+                record(
+                        new Subject("plant", "key:" + key(number)),
+                        AUTHORITY,
+                        new Scope.Fabric(),
+                        new Payload.Revocation(key(number), "the node was removed"),
+                        1);
+        return Map.of(new Scope.Fabric(), List.of(settings(), revocation));
+    }
+
     List<DecodedRecord> records() {
         return records(edges);
     }
@@ -79,20 +104,23 @@ final class LargeFabric {
             records.addAll(node(number, 1, 1));
         }
         for (int group = 0; group * community < last; group++) {
-            var members = new TreeSet<Subject>();
-            for (int i = 1; i <= community; i++) {
-                members.add(subject(group * community + i));
-            }
-            var name = "line-" + group;
-            records.add(
-                    record(
-                            new Subject("plant", "community:" + name),
-                            AUTHORITY,
-                            new Scope.OfCommunity(name),
-                            new Payload.Community(name, members),
-                            1));
+            records.add(community(group, community, 1));
         }
         return records;
+    }
+
+    private DecodedRecord community(int group, int size, long sequence) {
+        var members = new TreeSet<Subject>();
+        for (int i = 1; i <= size; i++) {
+            members.add(subject(group * community + i));
+        }
+        var name = "line-" + group;
+        return record(
+                new Subject("plant", "community:" + name),
+                AUTHORITY,
+                new Scope.OfCommunity(name),
+                new Payload.Community(name, members),
+                sequence);
     }
 
     private static DecodedRecord settings() {

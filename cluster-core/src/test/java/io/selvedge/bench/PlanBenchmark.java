@@ -12,9 +12,9 @@ import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Setup;
 
-/** Measures the cost of planning in a fabric of 10,000 edges in Communities of 100. */
+/** Measures the cost of planning in a fabric of, by default, 10,000 edges in Communities of 100. */
 public class PlanBenchmark extends BenchmarkBase {
-    private static final HostNetworkSettings DEFAULTS =
+    static final HostNetworkSettings DEFAULTS =
             new HostNetworkSettings(
                     "ipsec0",
                     "ipsec1",
@@ -40,13 +40,22 @@ public class PlanBenchmark extends BenchmarkBase {
 
     @Param public NodeKind kind = NodeKind.EDGE;
 
-    private final LargeFabric fabric = new LargeFabric(10_000, 100);
+    /** The number of edges in the fabric, a multiple of {@link #community}. */
+    @Param("10000")
+    public int edges = 10_000;
+
+    /** The number of edges in each Community. */
+    @Param("100")
+    public int community = 100;
+
+    private LargeFabric fabric = new LargeFabric(edges, community);
     private View view = fabric.edgeView();
     private IncrementalPlanner planner = new IncrementalPlanner(LargeFabric.subject(1), DEFAULTS);
     private long sequence = 1;
 
     @Setup
     public void setUp() {
+        fabric = new LargeFabric(edges, community);
         view = kind == NodeKind.EDGE ? fabric.edgeView() : fabric.connectorView();
         planner = new IncrementalPlanner(LargeFabric.subject(number()), DEFAULTS);
         planner.next(view);
@@ -70,6 +79,18 @@ public class PlanBenchmark extends BenchmarkBase {
     @Benchmark
     public Plan afterAGrantChanged() {
         view = view.update(fabric.granted(2, ++sequence));
+        return planner.next(view);
+    }
+
+    @Benchmark
+    public Plan afterANodeWasAddedOrRemoved() {
+        view = view.update(fabric.addedOrRemoved(2, ++sequence));
+        return planner.next(view);
+    }
+
+    @Benchmark
+    public Plan afterACommunityChanged() {
+        view = view.update(fabric.regrouped(++sequence));
         return planner.next(view);
     }
 }

@@ -24,13 +24,22 @@ public class ViewBenchmark extends BenchmarkBase {
 
     @Param public NodeKind kind = NodeKind.EDGE;
 
-    private final LargeFabric fabric = new LargeFabric(10_000, 100);
+    /** The number of edges in the fabric, a multiple of {@link #community}. */
+    @Param("10000")
+    public int edges = 10_000;
+
+    /** The number of edges in each Community. */
+    @Param("100")
+    public int community = 100;
+
+    private LargeFabric fabric = new LargeFabric(edges, community);
     private List<DecodedRecord> records = List.of();
     private View view = fabric.edgeView();
     private long sequence = 1;
 
     @Setup
     public void setUp() {
+        fabric = new LargeFabric(edges, community);
         records = kind == NodeKind.EDGE ? fabric.edgeRecords() : fabric.records();
         view = full();
     }

@@ -207,7 +207,7 @@ class PlanProperties {
         var records = new TreeSet<String>();
         Stream.of(plan.ip(), plan.filter(), plan.cni(), plan.relay(), plan.direct())
                 .flatMap(resources -> resources.values().stream())
-                .forEach(planned -> records.addAll(planned.reason().records()));
+                .forEach(planned -> records.addAll(plan.reasonFor(planned).records()));
         plan.peers().values().forEach(peer -> records.addAll(peer.reason().records()));
         return records;
     }

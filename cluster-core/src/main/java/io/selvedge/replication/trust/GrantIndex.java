@@ -6,20 +6,19 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.trust.View.Trusted;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,37 +28,33 @@ import org.jspecify.annotations.Nullable;
  * after it is shared.
  */
 final class GrantIndex {
-    private final Map<Subject, AuthorizedPayload<NodeGrant>> claims;
-    private final Map<Subject, AuthorizedPayload<NodeGrant>> rejected;
-    private final TreeMap<Subject, Trusted<NodeGrant>> trusted;
-    private final Map<IpAddress, Subject> addresses;
-    private final Map<RecordPublicKey, Subject> recordKeys;
-    private final Map<IkeKey, Subject> ikeKeys;
+    private PersistentSortedMap<Subject, AuthorizedPayload<NodeGrant>> claims =
+            PersistentSortedMap.empty();
+    private PersistentSortedMap<Subject, AuthorizedPayload<NodeGrant>> rejected =
+            PersistentSortedMap.empty();
+    private PersistentSortedMap<Subject, Trusted<NodeGrant>> trusted = PersistentSortedMap.empty();
+    private PersistentSortedMap<Subject, Trusted<NodeGrant>> cloud = PersistentSortedMap.empty();
+    private PersistentSortedMap<IpAddress, Subject> addresses = PersistentSortedMap.empty();
+    private PersistentSortedMap<RecordPublicKey, Subject> recordKeys = PersistentSortedMap.empty();
+    private PersistentSortedMap<IkeKey, Subject> ikeKeys = PersistentSortedMap.empty();
 
     /**
      * The pod CIDRs of all trusted grants, except those nested in another CIDR of the same grant.
      * The keys are therefore disjoint.
      */
-    private final TreeMap<Cidr, Subject> podCidrs;
+    private PersistentSortedMap<Cidr, Subject> podCidrs = PersistentSortedMap.empty();
 
-    private GrantIndex() {
-        claims = new HashMap<>();
-        rejected = new TreeMap<>();
-        trusted = new TreeMap<>();
-        addresses = new HashMap<>();
-        recordKeys = new HashMap<>();
-        ikeKeys = new HashMap<>();
-        podCidrs = new TreeMap<>();
-    }
+    private GrantIndex() {}
 
     private GrantIndex(GrantIndex other) {
-        claims = new HashMap<>(other.claims);
-        rejected = new TreeMap<>(other.rejected);
-        trusted = new TreeMap<>(other.trusted);
-        addresses = new HashMap<>(other.addresses);
-        recordKeys = new HashMap<>(other.recordKeys);
-        ikeKeys = new HashMap<>(other.ikeKeys);
-        podCidrs = new TreeMap<>(other.podCidrs);
+        claims = other.claims;
+        rejected = other.rejected;
+        trusted = other.trusted;
+        cloud = other.cloud;
+        addresses = other.addresses;
+        recordKeys = other.recordKeys;
+        ikeKeys = other.ikeKeys;
+        podCidrs = other.podCidrs;
     }
 
     /**
@@ -67,17 +62,40 @@ final class GrantIndex {
      * the one with the higher priority is trusted.
      */
     static GrantIndex of(Collection<AuthorizedPayload<NodeGrant>> claims) {
+        var all = new TreeMap<Subject, AuthorizedPayload<NodeGrant>>();
+        var accepted = new TreeMap<Subject, Trusted<NodeGrant>>();
+        var addresses = new TreeMap<IpAddress, Subject>();
+        var recordKeys = new TreeMap<RecordPublicKey, Subject>();
+        var ikeKeys = new TreeMap<IkeKey, Subject>();
+        var podCidrs = new TreeMap<Cidr, Subject>();
         var grants = new GrantIndex();
-        claims.stream()
-                .sorted()
-                .forEach(claim -> {
-                    grants.claims.put(claim.subject(), claim);
-                    if (grants.conflictsWithAccepted(claim)) {
-                        grants.rejected.put(claim.subject(), claim);
-                    } else {
-                        grants.accept(claim);
-                    }
-                });
+        // Mutable maps are faster to fill than persistent ones.
+        for (var claim : claims.stream().sorted().toList()) {
+            var node = claim.subject();
+            var grant = claim.payload();
+            all.put(node, claim);
+            if (addresses.containsKey(grant.fabricAddress())
+                    || recordKeys.containsKey(grant.recordKey())
+                    || ikeKeys.containsKey(grant.ikeKey())
+                    || grant.podCidrs().stream()
+                            .anyMatch(cidr -> cidr.overlapIn(podCidrs.navigableKeySet()) != null)) {
+                grants.rejected = grants.rejected.with(node, claim);
+                continue;
+            }
+            var trusted = claim.toTrusted();
+            accepted.put(node, trusted);
+            grants.cloud = grants.cloud.with(node, isInCloud(grant) ? trusted : null);
+            addresses.put(grant.fabricAddress(), node);
+            recordKeys.put(grant.recordKey(), node);
+            ikeKeys.put(grant.ikeKey(), node);
+            outermostCidrs(grant).forEach(cidr -> podCidrs.put(cidr, node));
+        }
+        grants.claims = PersistentSortedMap.copyOf(all);
+        grants.trusted = PersistentSortedMap.copyOf(accepted);
+        grants.addresses = PersistentSortedMap.copyOf(addresses);
+        grants.recordKeys = PersistentSortedMap.copyOf(recordKeys);
+        grants.ikeKeys = PersistentSortedMap.copyOf(ikeKeys);
+        grants.podCidrs = PersistentSortedMap.copyOf(podCidrs);
         return grants;
     }
 
@@ -101,16 +119,30 @@ final class GrantIndex {
     }
 
     /** Returns the nodes whose trusted grant was added, removed or modified. */
-    SortedSet<Subject> changedSince(GrantIndex before) {
-        return SortedMapDiff.differing(before.trusted, trusted);
+    List<Subject> changedSince(GrantIndex before) {
+        return trusted.changedKeys(before.trusted);
+    }
+
+    /** Returns the nodes whose published grant, trusted or not, is for the key. */
+    List<Subject> claimantsOf(RecordPublicKey key) {
+        return Stream.concat(
+                        Stream.ofNullable(recordKeys.get(key)),
+                        rejected.values().stream()
+                                .filter(claim -> claim.payload().recordKey().equals(key))
+                                .map(AuthorizedPayload::subject))
+                .toList();
     }
 
     @Nullable AuthorizedPayload<NodeGrant> claim(Subject node) {
         return claims.get(node);
     }
 
-    SortedMap<Subject, Trusted<NodeGrant>> trusted() {
-        return Collections.unmodifiableSortedMap(trusted);
+    PersistentSortedMap<Subject, Trusted<NodeGrant>> trusted() {
+        return trusted;
+    }
+
+    PersistentSortedMap<Subject, Trusted<NodeGrant>> cloud() {
+        return cloud;
     }
 
     @Nullable Trusted<NodeGrant> trusted(Subject node) {
@@ -122,6 +154,18 @@ final class GrantIndex {
         return grant != null && grant.payload().isConnector();
     }
 
+    /** Returns the record key of a connector, or null if the node is not a connector. */
+    @Nullable RecordPublicKey connectorKey(Subject node) {
+        var grant = cloud.get(node);
+        return grant != null && grant.payload().isConnector() ? grant.payload().recordKey() : null;
+    }
+
+    /** Returns whether the prefix contains a fabric address or overlaps a pod CIDR. */
+    boolean usesAddressesIn(Cidr prefix) {
+        var first = addresses.ceilingEntry(prefix.base());
+        return (first != null && prefix.contains(first.getKey())) || overlapsAny(prefix);
+    }
+
     @Nullable Subject nodeAt(IpAddress address) {
         return addresses.get(address);
     }
@@ -131,7 +175,7 @@ final class GrantIndex {
      * several.
      */
     @Nullable Subject podCidrOwner(Cidr prefix) {
-        var before = podCidrs.lowerEntry(prefix);
+        var before = podCidrs.floorEntry(prefix);
         if (before != null && before.getKey().contains(prefix)) {
             return before.getValue();
         }
@@ -168,7 +212,7 @@ final class GrantIndex {
             if (conflictsWithAccepted(now) || conflictsWithRejected(now)) {
                 return false;
             }
-            claims.put(subject, now);
+            claims = claims.with(subject, now);
             accept(now);
         }
         return true;
@@ -180,27 +224,36 @@ final class GrantIndex {
      */
     private boolean tryRemove(AuthorizedPayload<NodeGrant> claim) {
         var subject = claim.subject();
-        claims.remove(subject);
-        if (rejected.remove(subject) != null) {
+        claims = claims.with(subject, null);
+        if (rejected.containsKey(subject)) {
+            rejected = rejected.with(subject, null);
             return true;
         }
-        var grant = claim.payload();
-        trusted.remove(subject);
-        addresses.remove(grant.fabricAddress());
-        recordKeys.remove(grant.recordKey());
-        ikeKeys.remove(grant.ikeKey());
-        outermostCidrs(grant).forEach(podCidrs::remove);
+        trusted = trusted.with(subject, null);
+        cloud = cloud.with(subject, null);
+        setOwner(claim.payload(), null);
         return !conflictsWithRejected(claim);
     }
 
     private void accept(AuthorizedPayload<NodeGrant> claim) {
         var subject = claim.subject();
-        var grant = claim.payload();
-        trusted.put(subject, claim.toTrusted());
-        addresses.put(grant.fabricAddress(), subject);
-        recordKeys.put(grant.recordKey(), subject);
-        ikeKeys.put(grant.ikeKey(), subject);
-        outermostCidrs(grant).forEach(cidr -> podCidrs.put(cidr, subject));
+        var grant = claim.toTrusted();
+        trusted = trusted.with(subject, grant);
+        cloud = cloud.with(subject, isInCloud(grant.payload()) ? grant : null);
+        setOwner(grant.payload(), subject);
+    }
+
+    private void setOwner(NodeGrant grant, @Nullable Subject owner) {
+        addresses = addresses.with(grant.fabricAddress(), owner);
+        recordKeys = recordKeys.with(grant.recordKey(), owner);
+        ikeKeys = ikeKeys.with(grant.ikeKey(), owner);
+        for (var cidr : outermostCidrs(grant)) {
+            podCidrs = podCidrs.with(cidr, owner);
+        }
+    }
+
+    private static boolean isInCloud(NodeGrant grant) {
+        return !grant.isEdge() || grant.isConnectorOrAuthority();
     }
 
     private boolean conflictsWithAccepted(AuthorizedPayload<NodeGrant> claim) {
@@ -212,9 +265,10 @@ final class GrantIndex {
     }
 
     private boolean overlapsAny(Cidr cidr) {
-        var before = podCidrs.floorKey(cidr);
-        var after = podCidrs.ceilingKey(cidr);
-        return (before != null && before.overlaps(cidr)) || (after != null && after.overlaps(cidr));
+        var before = podCidrs.floorEntry(cidr);
+        var after = podCidrs.ceilingEntry(cidr);
+        return (before != null && before.getKey().overlaps(cidr))
+                || (after != null && after.getKey().overlaps(cidr));
     }
 
     private boolean conflictsWithRejected(AuthorizedPayload<NodeGrant> claim) {

@@ -7,6 +7,7 @@ import io.selvedge.model.NatMapping;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Endpoint;
 import io.selvedge.model.Payload.Observation;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
@@ -15,33 +16,25 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedSet;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The trusted network locations of nodes: their endpoints, NAT mappings, active connectors and
  * observed addresses. If several connectors observe a node, one of its active connectors is
- * preferred. Not modified after it is shared.
+ * preferred.
  */
-final class PeerEndpoints {
-    private final TreeMap<Subject, Trusted<Endpoint>> endpoints;
-    private final TreeMap<Subject, Trusted<Observation>> observations;
-    private final TreeMap<Subject, Trusted<NatMapping>> mappings;
-    private final TreeMap<Subject, Trusted<ActiveConnectors>> connectors;
+record PeerEndpoints(PersistentSortedMap<Subject, Location> locations) {
+    static final PeerEndpoints NONE = new PeerEndpoints(PersistentSortedMap.empty());
 
-    PeerEndpoints() {
-        endpoints = new TreeMap<>();
-        observations = new TreeMap<>();
-        mappings = new TreeMap<>();
-        connectors = new TreeMap<>();
-    }
-
-    private PeerEndpoints(PeerEndpoints other) {
-        endpoints = new TreeMap<>(other.endpoints);
-        observations = new TreeMap<>(other.observations);
-        mappings = new TreeMap<>(other.mappings);
-        connectors = new TreeMap<>(other.connectors);
+    /** The network location of one node. */
+    record Location(
+            @Nullable Trusted<Endpoint> endpoint,
+            @Nullable Trusted<Observation> observation,
+            @Nullable Trusted<NatMapping> mapping,
+            @Nullable Trusted<ActiveConnectors> connectors) {
+        static final Location UNKNOWN = new Location(null, null, null, null);
     }
 
     /**
@@ -53,50 +46,23 @@ final class PeerEndpoints {
             Map<Scope, List<DecodedRecord>> stored,
             GrantIndex grants,
             NonUnderlayCidrs overlay) {
-        var next = new PeerEndpoints(this);
+        var changes = new TreeMap<Subject, @Nullable Location>();
         for (var node : nodes) {
             var records = stored.getOrDefault(new Scope.OfNode(node), List.of());
-            put(next.endpoints, node, endpointOf(node, records, grants, overlay));
-            put(next.observations, node, observationOf(node, records, grants, overlay));
-            put(next.mappings, node, mappingOf(node, records, grants, overlay));
-            put(next.connectors, node, selfReported(ActiveConnectors.class, node, records, grants));
+            var active = selfReported(ActiveConnectors.class, node, records, grants);
+            var location =
+                    new Location(
+                            endpointOf(node, records, grants, overlay),
+                            observationOf(node, records, active, grants, overlay),
+                            mappingOf(node, records, grants, overlay),
+                            active);
+            changes.put(node, location.equals(Location.UNKNOWN) ? null : location);
         }
-        return next;
+        return new PeerEndpoints(locations.withAll(changes));
     }
 
-    /**
-     * Returns the nodes whose endpoint, observed address, NAT mapping or active connectors changed.
-     */
-    SortedSet<Subject> changedSince(PeerEndpoints before) {
-        var changed = SortedMapDiff.differing(before.endpoints, endpoints);
-        changed.addAll(SortedMapDiff.differing(before.observations, observations));
-        changed.addAll(SortedMapDiff.differing(before.mappings, mappings));
-        changed.addAll(SortedMapDiff.differing(before.connectors, connectors));
-        return changed;
-    }
-
-    @Nullable Trusted<Endpoint> endpoint(Subject node) {
-        return endpoints.get(node);
-    }
-
-    @Nullable Trusted<Observation> observation(Subject node) {
-        return observations.get(node);
-    }
-
-    @Nullable Trusted<NatMapping> mapping(Subject node) {
-        return mappings.get(node);
-    }
-
-    @Nullable Trusted<ActiveConnectors> connectors(Subject node) {
-        return connectors.get(node);
-    }
-
-    private static <V> void put(Map<Subject, V> map, Subject node, @Nullable V value) {
-        if (value == null) {
-            map.remove(node);
-        } else {
-            map.put(node, value);
-        }
+    Location of(Subject node) {
+        return Objects.requireNonNullElse(locations.get(node), Location.UNKNOWN);
     }
 
     private static @Nullable Trusted<Endpoint> endpointOf(
@@ -126,21 +92,27 @@ final class PeerEndpoints {
 
     private static <P extends Payload> @Nullable Trusted<P> selfReported(
             Class<P> kind, Subject node, List<DecodedRecord> records, GrantIndex grants) {
-        return records.stream()
-                .filter(record -> kind.isInstance(record.payload()))
-                .filter(record -> node.equals(author(record, node, grants)))
-                .max(Comparator.comparing(record -> record.header().version()))
-                .map(record ->
-                        Trusted.of(kind.cast(record.payload()), node, record.header().version()))
-                .orElse(null);
+        DecodedRecord newest = null;
+        for (var record : records) {
+            if (kind.isInstance(record.payload())
+                    && node.equals(author(record, node, grants))
+                    && (newest == null
+                            || record.header().version().compareTo(newest.header().version())
+                                    > 0)) {
+                newest = record;
+            }
+        }
+        return newest == null
+                ? null
+                : Trusted.of(kind.cast(newest.payload()), node, newest.header().version());
     }
 
     private static @Nullable Trusted<Observation> observationOf(
             Subject node,
             List<DecodedRecord> records,
+            @Nullable Trusted<ActiveConnectors> active,
             GrantIndex grants,
             NonUnderlayCidrs overlay) {
-        var active = selfReported(ActiveConnectors.class, node, records, grants);
         var order =
                 Comparator.<Subject, Boolean>comparing(each ->
                                 active != null && !active.payload().connectors().contains(each))
@@ -172,19 +144,5 @@ final class PeerEndpoints {
         return record.header().subject().equals(node) && grants.trusted(node) != null
                 ? grants.writerOf(record.header().writer())
                 : null;
-    }
-
-    @Override
-    public boolean equals(Object other) {
-        return other instanceof PeerEndpoints that
-                && endpoints.equals(that.endpoints)
-                && observations.equals(that.observations)
-                && mappings.equals(that.mappings)
-                && connectors.equals(that.connectors);
-    }
-
-    @Override
-    public int hashCode() {
-        return endpoints.hashCode();
     }
 }

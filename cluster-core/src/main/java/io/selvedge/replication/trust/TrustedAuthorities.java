@@ -176,6 +176,19 @@ public final class TrustedAuthorities {
     }
 
     /**
+     * Returns the keys of nodes that any authority has revoked since an earlier state, or null if
+     * the two states differ in any other way.
+     */
+    @Nullable Set<RecordPublicKey> nodeKeysRevokedSince(TrustedAuthorities before) {
+        if (!sameAuthorities(before) || !revoked.containsAll(before.revoked)) {
+            return null;
+        }
+        var since = new TreeSet<>(revoked);
+        since.removeAll(before.revoked);
+        return since;
+    }
+
+    /**
      * Returns whether any of the records is a grant for a key that a site authority tried to
      * revoke. Such a grant determines whether that revocation is valid, so trust must be recomputed
      * when it changes.

@@ -14,6 +14,7 @@ import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Observation;
 import io.selvedge.model.PeerLatencies;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
@@ -22,15 +23,12 @@ import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -42,27 +40,27 @@ import org.jspecify.annotations.Nullable;
  * were signed with a revoked key, are stored but not trusted. A record becomes trusted as soon as
  * its grant arrives.
  *
- * <p>Immutable. Two views are equal if their trusted state is equal.
+ * <p>Immutable. A view shares its unchanged parts with the view from which it was updated. Two views are equal if their trusted state is equal.
  */
 public final class View {
     private static final Scope FABRIC = new Scope.Fabric();
 
     private final RecordPublicKey root;
-    private final Map<Scope, List<DecodedRecord>> stored;
+    private final PersistentSortedMap<Scope, List<DecodedRecord>> stored;
     private final TrustedAuthorities trust;
     private final @Nullable Trusted<FabricSettings> settings;
     private final GrantIndex grants;
-    private final SortedMap<String, Trusted<Community>> communities;
+    private final PersistentSortedMap<String, Trusted<Community>> communities;
     private final PeerEndpoints endpoints;
     private final ClusterSetRules clusterSet;
 
     private View(
             RecordPublicKey root,
-            Map<Scope, List<DecodedRecord>> stored,
+            PersistentSortedMap<Scope, List<DecodedRecord>> stored,
             TrustedAuthorities trust,
             @Nullable Trusted<FabricSettings> settings,
             GrantIndex grants,
-            SortedMap<String, Trusted<Community>> communities,
+            PersistentSortedMap<String, Trusted<Community>> communities,
             PeerEndpoints endpoints,
             ClusterSetRules clusterSet) {
         this.root = root;
@@ -87,72 +85,77 @@ public final class View {
 
     /** Builds the view from decoded records, with the given root key as the trust anchor. */
     public static View of(Collection<DecodedRecord> records, RecordPublicKey root) {
-        var stored = new HashMap<Scope, List<DecodedRecord>>();
+        var stored = new TreeMap<Scope, List<DecodedRecord>>();
         for (var record : records) {
             stored.computeIfAbsent(record.header().scope(), _ -> new ArrayList<>()).add(record);
         }
-        return of(stored, root);
+        return of(PersistentSortedMap.copyOf(stored), root);
     }
 
-    private static View of(Map<Scope, List<DecodedRecord>> stored, RecordPublicKey root) {
+    private static View of(
+            PersistentSortedMap<Scope, List<DecodedRecord>> stored, RecordPublicKey root) {
         var trust = TrustedAuthorities.of(root, stored);
-        var settings =
-                AuthorizedPayload.first(
-                        FabricSettings.class, stored.getOrDefault(FABRIC, List.of()), trust);
+        var settings = settings(stored, trust);
         var claims = new ArrayList<AuthorizedPayload<NodeGrant>>();
-        var nodes = new ArrayList<Subject>();
-        var communities = new TreeMap<String, Trusted<Community>>();
+        var communities = new TreeMap<String, @Nullable Trusted<Community>>();
         stored.forEach((scope, decoded) -> {
-            if (scope instanceof Scope.OfNode(var node)) {
-                nodes.add(node);
+            if (scope instanceof Scope.OfNode) {
                 var claim = AuthorizedPayload.first(NodeGrant.class, decoded, trust);
                 if (claim != null) {
                     claims.add(claim);
                 }
             } else if (scope instanceof Scope.OfCommunity(var name)) {
-                putCommunity(communities, name, decoded, trust);
+                communities.put(name, first(Community.class, decoded, trust));
             }
         });
         var grants = GrantIndex.of(claims);
-        var trustedSettings = settings == null ? null : settings.toTrusted();
-        var endpoints = new PeerEndpoints().with(nodes, stored, grants, overlay(trustedSettings));
         return new View(
                 root,
                 stored,
                 trust,
-                trustedSettings,
+                settings,
                 grants,
-                communities,
-                endpoints,
-                ClusterSetReader.read(stored, root, trust, trustedSettings));
+                PersistentSortedMap.<String, Trusted<Community>>empty().withAll(communities),
+                PeerEndpoints.NONE.with(
+                        grants.trusted().keySet(), stored, grants, overlay(settings)),
+                ClusterSetReader.read(stored, root, trust, settings));
     }
 
     /**
      * Returns the view after some scopes changed. The result equals that of {@link #of} for all
-     * current records. A change to one node is cheap, whereas a change to trust or settings
-     * rebuilds the whole view.
+     * current records. A changed or revoked node and a changed Community take logarithmic time,
+     * whereas a change to the authorities or the settings rebuilds the whole view.
      *
      * @param changed all current records of each scope that changed
      */
     public View update(Map<Scope, List<DecodedRecord>> changed) {
-        var now = new HashMap<>(stored);
-        boolean rebuild = false;
+        var now = stored;
+        boolean affectsTrust = false;
         var changedScopes = new HashSet<Scope>();
         for (var change : changed.entrySet()) {
+            var scope = change.getKey();
+            var before = stored(scope);
             var after = List.copyOf(change.getValue());
-            var before =
-                    after.isEmpty() ? now.remove(change.getKey()) : now.put(change.getKey(), after);
             if (!after.equals(before)) {
-                rebuild |=
-                        change.getKey().equals(FABRIC)
-                                || trust.dependsOn(after)
-                                || (before != null && trust.dependsOn(before));
-                changedScopes.add(change.getKey());
+                now = now.with(scope, after.isEmpty() ? null : after);
+                affectsTrust |=
+                        scope.equals(FABRIC) || trust.dependsOn(after) || trust.dependsOn(before);
+                changedScopes.add(scope);
             }
         }
-        return rebuild
-                ? of(now, root)
-                : changedScopes.isEmpty() ? this : recompute(now, changedScopes);
+        if (!affectsTrust) {
+            return changedScopes.isEmpty() ? this : recompute(now, changedScopes, trust);
+        }
+        var trustNow = TrustedAuthorities.of(root, now);
+        var revoked = trustNow.nodeKeysRevokedSince(trust);
+        if (revoked == null || !Objects.equals(settings, settings(now, trustNow))) {
+            return of(now, root);
+        }
+        for (var key : revoked) {
+            grants.claimantsOf(key).forEach(node -> changedScopes.add(new Scope.OfNode(node)));
+        }
+        changedScopes.add(FABRIC);
+        return recompute(now, changedScopes, trustNow);
     }
 
     /** Returns the view that would result from also storing the given record. */
@@ -162,73 +165,61 @@ public final class View {
         return update(Map.of(record.scope(), after));
     }
 
-    /** Recomputes the given node and Community scopes. Trust and settings must be unchanged. */
-    private View recompute(Map<Scope, List<DecodedRecord>> now, Set<Scope> changed) {
+    /** Recomputes the given scopes. The authorities and the settings must be unchanged. */
+    private View recompute(
+            PersistentSortedMap<Scope, List<DecodedRecord>> now,
+            Set<Scope> changed,
+            TrustedAuthorities trustNow) {
         var claims = new TreeMap<Subject, Optional<AuthorizedPayload<NodeGrant>>>();
         var nodes = new TreeSet<Subject>();
-        var communitiesNow = new TreeMap<>(communities);
+        var communitiesNow = communities;
+        boolean affectsClusterSet = changed.contains(FABRIC);
         for (var scope : changed) {
             var decoded = now.getOrDefault(scope, List.of());
             if (scope instanceof Scope.OfNode(var node)) {
                 nodes.add(node);
-                var claim = AuthorizedPayload.first(NodeGrant.class, decoded, trust);
+                var claim = AuthorizedPayload.first(NodeGrant.class, decoded, trustNow);
                 if (!Objects.equals(claim, grants.claim(node))) {
                     claims.put(node, Optional.ofNullable(claim));
                 }
             } else if (scope instanceof Scope.OfCommunity(var name)) {
-                putCommunity(communitiesNow, name, decoded, trust);
+                communitiesNow =
+                        communitiesNow.with(name, first(Community.class, decoded, trustNow));
+            } else if (scope instanceof Scope.ClusterSet || scope instanceof Scope.OfCluster) {
+                affectsClusterSet = true;
             }
         }
         var grantsNow = claims.isEmpty() ? grants : grants.with(claims);
-        if (!claims.isEmpty()) {
-            nodes.addAll(affectedNodes(grants, grantsNow, now.keySet()));
+        var regranted = grantsNow.changedSince(grants);
+        nodes.addAll(regranted);
+        for (var node : regranted) {
+            // The observed address of any node may come from this connector.
+            if (!Objects.equals(grants.connectorKey(node), grantsNow.connectorKey(node))) {
+                nodes.addAll(grantsNow.trusted().keySet());
+            }
         }
-        var endpointsNow =
-                nodes.isEmpty()
-                        ? endpoints
-                        : endpoints.with(nodes, now, grantsNow, overlay(settings));
-        var clusterSetNow =
-                changed.stream()
-                                .anyMatch(scope ->
-                                        scope instanceof Scope.ClusterSet
-                                                || scope instanceof Scope.OfCluster)
-                        ? ClusterSetReader.read(now, root, trust, settings)
-                        : clusterSet;
         return new View(
-                root, now, trust, settings, grantsNow, communitiesNow, endpointsNow, clusterSetNow);
+                root,
+                now,
+                trustNow,
+                settings,
+                grantsNow,
+                communitiesNow,
+                endpoints.with(nodes, now, grantsNow, overlay(settings)),
+                affectsClusterSet
+                        ? ClusterSetReader.read(now, root, trustNow, settings)
+                        : clusterSet);
     }
 
-    /**
-     * Returns the nodes whose endpoint records must be checked again after a change of grants: the
-     * nodes whose grants changed, or all nodes if a connector's grant changed.
-     */
-    private static Set<Subject> affectedNodes(
-            GrantIndex before, GrantIndex after, Set<Scope> scopes) {
-        Set<Subject> affectedNodes = new HashSet<>(after.changedSince(before));
-        boolean connectors =
-                affectedNodes.stream()
-                        .anyMatch(node -> before.isConnector(node) || after.isConnector(node));
-        if (connectors) {
-            scopes.forEach(scope -> {
-                if (scope instanceof Scope.OfNode(var node)) {
-                    affectedNodes.add(node);
-                }
-            });
-        }
-        return affectedNodes;
+    private static @Nullable Trusted<FabricSettings> settings(
+            Map<Scope, List<DecodedRecord>> stored, TrustedAuthorities trust) {
+        return first(FabricSettings.class, stored.getOrDefault(FABRIC, List.of()), trust);
     }
 
-    private static void putCommunity(
-            Map<String, Trusted<Community>> communities,
-            String name,
-            List<DecodedRecord> decoded,
-            TrustedAuthorities trust) {
-        var claim = AuthorizedPayload.first(Community.class, decoded, trust);
-        if (claim == null) {
-            communities.remove(name);
-        } else {
-            communities.put(name, claim.toTrusted());
-        }
+    private static <P extends Payload> @Nullable Trusted<P> first(
+            Class<P> kind, List<DecodedRecord> scope, TrustedAuthorities trust) {
+        var claim = AuthorizedPayload.first(kind, scope, trust);
+        return claim == null ? null : claim.toTrusted();
     }
 
     private static NonUnderlayCidrs overlay(@Nullable Trusted<FabricSettings> settings) {
@@ -237,7 +228,7 @@ public final class View {
 
     /** Returns all decoded records of a scope, including untrusted ones. */
     public List<DecodedRecord> stored(Scope scope) {
-        return stored.getOrDefault(scope, List.of());
+        return Objects.requireNonNullElse(stored.get(scope), List.of());
     }
 
     /** Returns the cluster set. The same object is returned until one of its records changes. */
@@ -304,8 +295,13 @@ public final class View {
         return settings;
     }
 
-    public SortedMap<Subject, Trusted<NodeGrant>> grants() {
+    public PersistentSortedMap<Subject, Trusted<NodeGrant>> grants() {
         return grants.trusted();
+    }
+
+    /** Returns the grants of the connectors, the authority nodes and all other nodes but edges. */
+    public PersistentSortedMap<Subject, Trusted<NodeGrant>> cloudGrants() {
+        return grants.cloud();
     }
 
     public @Nullable Trusted<NodeGrant> grant(Subject node) {
@@ -313,15 +309,15 @@ public final class View {
     }
 
     public @Nullable Trusted<Endpoint> endpoint(Subject node) {
-        return endpoints.endpoint(node);
+        return endpoints.of(node).endpoint();
     }
 
     public @Nullable Trusted<Observation> observation(Subject node) {
-        return endpoints.observation(node);
+        return endpoints.of(node).observation();
     }
 
     public @Nullable Trusted<NatMapping> mapping(Subject node) {
-        return endpoints.mapping(node);
+        return endpoints.of(node).mapping();
     }
 
     /**
@@ -329,7 +325,7 @@ public final class View {
      * it sends. Empty if the node has reported none.
      */
     public List<Subject> connectorsOf(Subject node) {
-        var decoded = endpoints.connectors(node);
+        var decoded = endpoints.of(node).connectors();
         return decoded == null ? List.of() : decoded.payload().connectors();
     }
 
@@ -343,23 +339,21 @@ public final class View {
         return SelfReportedState.latencies(this, node);
     }
 
-    /** Returns the nodes whose records were added, changed or removed since an earlier view. */
-    @SuppressWarnings("ReferenceEquality") // a scope's list is replaced when it changes
+    /** Returns the nodes whose stored records or trusted grant differ from an earlier view. */
     public Set<Subject> rewrittenSince(View before) {
         var nodes = new HashSet<Subject>();
-        for (var view : stored == before.stored ? List.<View>of() : List.of(this, before)) {
-            for (var scope : view.stored.keySet()) {
-                if (scope instanceof Scope.OfNode(var node)
-                        && stored.get(scope) != before.stored.get(scope)) {
-                    nodes.add(node);
-                }
+        for (var scope : stored.changedKeys(before.stored)) {
+            if (scope instanceof Scope.OfNode(var node)) {
+                nodes.add(node);
             }
         }
+        // A revocation removes a node's grant without changing the node's records.
+        nodes.addAll(grants.changedSince(before.grants));
         return nodes;
     }
 
-    public SortedMap<String, Trusted<Community>> communities() {
-        return Collections.unmodifiableSortedMap(communities);
+    public PersistentSortedMap<String, Trusted<Community>> communities() {
+        return communities;
     }
 
     /** Returns the node whose trusted grant has this fabric address, or null. */
@@ -373,6 +367,11 @@ public final class View {
      */
     public @Nullable Subject podCidrOwner(Cidr prefix) {
         return grants.podCidrOwner(prefix);
+    }
+
+    /** Returns whether the prefix contains a fabric address or a pod address of any grant. */
+    public boolean usesAddressesIn(Cidr prefix) {
+        return grants.usesAddressesIn(prefix);
     }
 
     /** Returns the node whose trusted grant has this record key, or null. */
@@ -442,13 +441,14 @@ public final class View {
     }
 
     /**
-     * Returns the differences from an earlier view. The cost is linear in the size of both views.
+     * Returns the differences from an earlier view. The cost depends on their number if this view
+     * was updated from the other, and otherwise on the size of both views.
      */
     public ViewChange since(View before) {
         return new ViewChange(
-                grants.changedSince(before.grants),
-                endpoints.changedSince(before.endpoints),
-                SortedMapDiff.differing(before.communities, communities));
+                new TreeSet<>(grants.changedSince(before.grants)),
+                new TreeSet<>(endpoints.locations().changedKeys(before.endpoints.locations())),
+                new TreeSet<>(communities.changedKeys(before.communities)));
     }
 
     @Override

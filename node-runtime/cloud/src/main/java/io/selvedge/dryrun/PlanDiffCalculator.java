@@ -9,6 +9,7 @@ import io.selvedge.dryrun.DryRunResult.ResourceChange;
 import io.selvedge.dryrun.DryRunResult.TunnelChange;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -20,6 +21,7 @@ import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
 import io.selvedge.replication.trust.View;
 import io.selvedge.replication.trust.View.Trusted;
@@ -96,12 +98,12 @@ final class PlanDiffCalculator {
             return;
         }
         var changes = new ArrayList<ResourceChange>();
-        compare("ip", oldPlan.ip(), newPlan.ip(), changes);
-        compare("filter", oldPlan.filter(), newPlan.filter(), changes);
-        compare("cni", oldPlan.cni(), newPlan.cni(), changes);
-        compare("ike", oldPlan.relay(), newPlan.relay(), changes);
-        compare("ike", oldPlan.direct(), newPlan.direct(), changes);
-        compare("route", routes(oldPlan), routes(newPlan), changes);
+        compare("ip", oldPlan, newPlan, Plan::ip, changes);
+        compare("filter", oldPlan, newPlan, Plan::filter, changes);
+        compare("cni", oldPlan, newPlan, Plan::cni, changes);
+        compare("ike", oldPlan, newPlan, Plan::relay, changes);
+        compare("ike", oldPlan, newPlan, Plan::direct, changes);
+        compare("route", oldPlan, newPlan, PlanDiffCalculator::routes, changes);
         if (!changes.isEmpty()) {
             resources.put(grant.name(), changes);
         }
@@ -147,28 +149,34 @@ final class PlanDiffCalculator {
 
     private <R extends HostResource> void compare(
             String part,
-            SortedMap<String, PlannedResource<R>> oldPlan,
-            SortedMap<String, PlannedResource<R>> newPlan,
+            Plan oldPlan,
+            Plan newPlan,
+            Function<Plan, PersistentSortedMap<String, PlannedResource<R>>> resourcesOf,
             List<ResourceChange> changes) {
-        oldPlan.forEach((key, planned) -> {
-            if (!newPlan.containsKey(key)) {
-                changes.add(change(Action.REMOVE, part, planned));
+        var old = resourcesOf.apply(oldPlan);
+        var now = resourcesOf.apply(newPlan);
+        var keys = now.changedKeys(old);
+        for (var key : keys) {
+            var planned = old.get(key);
+            if (planned != null && !now.containsKey(key)) {
+                changes.add(change(Action.REMOVE, part, key, oldPlan.reasonFor(planned)));
             }
-        });
-        newPlan.forEach((key, planned) -> {
-            if (!oldPlan.containsKey(key)) {
-                changes.add(change(Action.ADD, part, planned));
+        }
+        for (var key : keys) {
+            var planned = now.get(key);
+            if (planned != null && !old.containsKey(key)) {
+                changes.add(change(Action.ADD, part, key, newPlan.reasonFor(planned)));
             }
-        });
+        }
     }
 
-    private ResourceChange change(Action action, String part, PlannedResource<?> planned) {
+    private ResourceChange change(Action action, String part, String key, PlanReason reason) {
         return new ResourceChange(
                 action,
                 part,
-                planned.resource().key(),
-                planned.reason().rule(),
-                planned.reason().records().stream().map(this::formatRecord).toList());
+                key,
+                reason.rule(),
+                reason.records().stream().map(this::formatRecord).toList());
     }
 
     /**
@@ -182,14 +190,14 @@ final class PlanDiffCalculator {
         return record.substring(0, space + 1) + names.getOrDefault(subject, subject);
     }
 
-    private static SortedMap<String, PlannedResource<IpResource>> routes(Plan plan) {
+    private static PersistentSortedMap<String, PlannedResource<IpResource>> routes(Plan plan) {
         var routes = new TreeMap<String, PlannedResource<IpResource>>();
         for (var peer : plan.peers().values()) {
             peer.routes()
                     .forEach(route ->
                             routes.put(route.key(), new PlannedResource<>(route, peer.reason())));
         }
-        return routes;
+        return PersistentSortedMap.copyOf(routes);
     }
 
     /**
