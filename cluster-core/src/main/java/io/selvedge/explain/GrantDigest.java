@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 
 /**
  * Computes a short digest of the authority's records that affect one node: the fabric settings, the
@@ -49,18 +50,31 @@ public final class GrantDigest {
      * node in the cloud receives all of them; for an edge the result equals {@link #of}.
      */
     public static String expectedOn(View view, Subject node) {
+        return deferred(view, node).get();
+    }
+
+    /**
+     * Returns {@link #expectedOn} without computing the digest of a whole fabric until it is
+     * needed. The result retains the view's grants and Communities, but not the view.
+     */
+    public static Supplier<String> deferred(View view, Subject node) {
         var grant = view.grant(node);
         if (grant == null || grant.payload().isEdge()) {
-            return of(view, node);
+            var digest = of(view, node);
+            return () -> digest;
         }
-        var records = new TreeSet<String>();
         var settings = view.settings();
-        if (settings != null) {
-            records.add(settings.record());
-        }
-        view.grants().values().forEach(each -> records.add(each.record()));
-        view.communities().values().forEach(each -> records.add(each.record()));
-        return Digests.shortHex(String.join("\n", records));
+        var grants = view.grants();
+        var communities = view.communities();
+        return () -> {
+            var records = new TreeSet<String>();
+            if (settings != null) {
+                records.add(settings.record());
+            }
+            grants.values().forEach(each -> records.add(each.record()));
+            communities.values().forEach(each -> records.add(each.record()));
+            return Digests.shortHex(String.join("\n", records));
+        };
     }
 
     /**

@@ -48,6 +48,12 @@ public final class PersistentSortedSet<K extends Comparable<? super K>> extends 
         return map.changedKeys(earlier.map);
     }
 
+    /** Returns the greatest element that is at most the given one, or null. */
+    public @Nullable K floor(K element) {
+        var entry = map.floorEntry(element);
+        return entry == null ? null : entry.getKey();
+    }
+
     @Override
     public boolean contains(@Nullable Object element) {
         return map.containsKey(element);

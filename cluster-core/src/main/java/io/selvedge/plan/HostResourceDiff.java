@@ -26,14 +26,26 @@ public record HostResourceDiff<R extends HostResource>(
     /** Compares the keys of the observed resources with the desired resources. */
     public static <R extends HostResource> HostResourceDiff<R> between(
             SortedSet<String> observed, SortedMap<String, PlannedResource<R>> desired) {
-        var remove = new TreeSet<>(observed);
-        remove.removeAll(desired.keySet());
+        var remove = new TreeSet<String>();
         var add = new ArrayList<PlannedResource<R>>();
-        desired.forEach((key, planned) -> {
-            if (!observed.contains(key)) {
-                add.add(planned);
+        // Both are sorted by key, so one pass finds the difference.
+        var keys = observed.iterator();
+        var key = keys.hasNext() ? keys.next() : null;
+        for (var planned : desired.entrySet()) {
+            while (key != null && key.compareTo(planned.getKey()) < 0) {
+                remove.add(key);
+                key = keys.hasNext() ? keys.next() : null;
             }
-        });
+            if (planned.getKey().equals(key)) {
+                key = keys.hasNext() ? keys.next() : null;
+            } else {
+                add.add(planned.getValue());
+            }
+        }
+        if (key != null) {
+            remove.add(key);
+            keys.forEachRemaining(remove::add);
+        }
         return new HostResourceDiff<>(remove, add);
     }
 

@@ -4,6 +4,7 @@ package io.selvedge.bench;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
@@ -31,8 +32,14 @@ final class LargeFabric {
 
     private final int edges;
     private final int community;
+    private final CloudNetwork cloud;
 
     LargeFabric(int edges, int community) {
+        this(edges, community, CloudNetwork.NONE);
+    }
+
+    LargeFabric(int edges, int community, CloudNetwork cloud) {
+        this.cloud = cloud;
         this.edges = edges;
         this.community = community;
     }
@@ -77,16 +84,19 @@ final class LargeFabric {
         return Map.of(record.header().scope(), List.of(record));
     }
 
-    /** Returns the records in the fabric's scope after a node's key was revoked. */
-    Map<Scope, List<DecodedRecord>> revoked(int number) {
-        var revocation =
-                record(
-                        new Subject("plant", "key:" + key(number)),
-                        AUTHORITY,
-                        new Scope.Fabric(),
-                        new Payload.Revocation(key(number), "the node was removed"),
-                        1);
-        return Map.of(new Scope.Fabric(), List.of(settings(), revocation));
+    /** Returns the records in the fabric's scope after the first edges were revoked. */
+    Map<Scope, List<DecodedRecord>> revoked(int count) {
+        var records = new ArrayList<>(List.of(settings()));
+        for (int number = 1; number <= count; number++) {
+            records.add(
+                    record(
+                            new Subject("plant", "key:" + key(number)),
+                            AUTHORITY,
+                            new Scope.Fabric(),
+                            new Payload.Revocation(key(number), "the node was removed"),
+                            1));
+        }
+        return Map.of(new Scope.Fabric(), records);
     }
 
     List<DecodedRecord> records() {
@@ -123,7 +133,7 @@ final class LargeFabric {
                 sequence);
     }
 
-    private static DecodedRecord settings() {
+    private DecodedRecord settings() {
         return record(
                 new Subject("plant", "fabric"),
                 AUTHORITY,
@@ -134,7 +144,9 @@ final class LargeFabric {
                         new TreeSet<>(List.of(Cidr.parse("172.16.0.0/16"))),
                         Cidr.parse("100.64.0.0/10"),
                         new TreeMap<>(Map.of(subject(0), List.of(address(0xc0a80000)))),
-                        1400),
+                        1400,
+                        Bytes.EMPTY,
+                        cloud),
                 1);
     }
 

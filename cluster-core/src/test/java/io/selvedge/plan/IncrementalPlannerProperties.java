@@ -4,17 +4,25 @@ package io.selvedge.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.ActiveConnectors;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
@@ -27,8 +35,11 @@ import org.junit.jupiter.api.Test;
 class IncrementalPlannerProperties {
     private static final int NODES = 7;
     private static final int CHANGES = 25;
+    static final List<OverlayCluster> CLUSTERS =
+            List.of(OverlayCluster.HOST, OverlayCluster.FLANNEL, OverlayCluster.EQUAL_FLANNEL);
+    static final List<View> JOINED = CLUSTERS.stream().map(OverlayCluster::joined).toList();
 
-    private static List<DecodedRecord> fabric() {
+    static List<DecodedRecord> fabric() {
         var shapes = new ArrayList<NodeShape>();
         for (int i = 1; i < NODES; i++) {
             var attachment = i % 2 == 0 ? Attachment.NATED : Attachment.PUBLIC;
@@ -43,13 +54,110 @@ class IncrementalPlannerProperties {
     @Property(tries = 150)
     void equalsPlanComputedFromScratch(
             @ForAll long seed, @ForAll @IntRange(max = NODES - 1) int node) {
-        var changes = new RandomRecordChanges(fabric(), NODES, seed);
-        var planner = new IncrementalPlanner(Fabrics.subject(node), Fabrics.DEFAULTS);
-        var view = Fabrics.view(changes.records());
+        assertEqualsPlanFromScratch(
+                Fabrics.subject(node), Fabrics.view(fabric()), fabric(), NODES, seed);
+    }
+
+    @Property(tries = 150)
+    void equalsPlanComputedFromScratchWithCloudAgents(
+            @ForAll long seed, @ForAll @IntRange(max = 3) int node, @ForAll Cni cni) {
+        var records = withCloudAgents(cni);
+        assertEqualsPlanFromScratch(
+                Fabrics.subject(node), Fabrics.view(records), records, NODES, seed);
+    }
+
+    @Property(tries = 60)
+    void equalsPlanComputedFromScratchInAClusterSet(
+            @ForAll long seed,
+            @ForAll @IntRange(max = OverlayCluster.AGENT) int node,
+            @ForAll @IntRange(max = 2) int number) {
+        var cluster = CLUSTERS.get(number);
+        var view = JOINED.get(number);
+        assertEqualsPlanFromScratch(cluster.keys().subject(node), view, localRecords(view), 5, seed);
+    }
+
+    /** Returns a fabric with the connectors 0 and 2, and the cloud agent 1. */
+    static List<DecodedRecord> withCloudAgents(Cni cni) {
+        var records =
+                new ArrayList<>(
+                        Fabrics.withRoles(
+                                1, List.of(Role.AGENT), Fabrics.withConnector(2, fabric())));
+        var pods = Cidr.merged(List.of(Fabrics.pods(0), Fabrics.pods(1), Fabrics.pods(2)));
+        var hosts = new TreeMap<>(Map.of(Fabrics.underlay(1), Fabrics.pods(1).gateway()));
+        records.replaceAll(each ->
+                each.payload() instanceof Payload.FabricSettings settings
+                        ? new DecodedRecord(
+                                each.header(),
+                                new Payload.FabricSettings(
+                                        settings.cluster(),
+                                        settings.clusterCidrs(),
+                                        settings.serviceCidrs(),
+                                        settings.fabricCidr(),
+                                        settings.connectors(),
+                                        settings.mtu(),
+                                        settings.lanKey(),
+                                        new CloudNetwork(cni, pods, hosts)))
+                        : each);
+        var edge = Fabrics.subject(4);
+        records.add(
+                Fabrics.decoded(
+                        edge,
+                        Objects.requireNonNull(Fabrics.view(records).grant(edge))
+                                .payload()
+                                .recordKey(),
+                        new Scope.OfNode(edge),
+                        new ActiveConnectors(List.of(Fabrics.subject(2))),
+                        1));
+        return records;
+    }
+
+    static List<DecodedRecord> localRecords(View view) {
+        var records = new ArrayList<>(view.stored(new Scope.Fabric()));
+        view.grants().keySet().forEach(node -> records.addAll(view.stored(new Scope.OfNode(node))));
+        return records;
+    }
+
+    /** Changes one or several of the view's records at a time, and compares the plans. */
+    private static void assertEqualsPlanFromScratch(
+            Subject self, View initial, List<DecodedRecord> records, int nodes, long seed) {
+        var changes = new RandomRecordChanges(records, nodes, seed);
+        var planner = new IncrementalPlanner(self, Fabrics.DEFAULTS);
+        var view = initial;
         for (int i = 0; i < CHANGES; i++) {
-            assertThat(planner.next(view)).isEqualTo(Fabrics.plan(node, view));
-            view = view.update(changes.change());
+            assertThat(planner.next(view)).isEqualTo(Planner.plan(self, view, Fabrics.DEFAULTS));
+            for (int batch = i % 5 == 4 ? 4 : 1; batch > 0; batch--) {
+                view = view.update(changes.change());
+            }
         }
+    }
+
+    @Property(tries = 50)
+    void mergedCidrsEqualThoseMergedFromScratch(@ForAll long seed) {
+        var random = new Random(seed);
+        var prefixes = new TreeSet<Cidr>();
+        var incremental = new MergedCidrs();
+        for (int i = 0; i < 60; i++) {
+            int bits = 1 + random.nextInt(3);
+            var prefix = Cidr.parse("10.0.0.0/21").block(21 + bits, random.nextInt(1 << bits));
+            if (prefixes.remove(prefix)) {
+                incremental.remove(prefix);
+            } else if (prefix.overlapIn(prefixes) == null) {
+                prefixes.add(prefix);
+                incremental.add(prefix);
+            }
+            assertThat(incremental.merged()).isEqualTo(Cidr.merged(prefixes));
+        }
+    }
+
+    @Test
+    void relayedPairCitesCurrentVersionOfItsCommunity() {
+        var view = Fabrics.view(fabric());
+        var plan = Fabrics.plan(0, view);
+        var pair = plan.filter().get(new AllowedPair(Fabrics.pods(1), Fabrics.pods(2)).key());
+        var community = Objects.requireNonNull(view.communities().get("line-0"));
+
+        assertThat(plan.reasonFor(Objects.requireNonNull(pair)))
+                .isEqualTo(new PlanReason("community line-0", List.of(community.record())));
     }
 
     @Property(tries = 50)

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import io.selvedge.model.ActiveConnectors;
+import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.Endpoint;
@@ -12,6 +14,7 @@ import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +49,13 @@ final class RandomRecordChanges {
     Map<Scope, List<DecodedRecord>> change() {
         int index = random.nextInt(records.size());
         var touched = records.get(index);
-        switch (random.nextInt(8)) {
+        switch (random.nextInt(9)) {
+            case 3 -> {
+                if (touched.payload() instanceof NodeGrant grant && random.nextBoolean()) {
+                    touched = revocation(touched.header(), grant);
+                    records.add(touched);
+                }
+            }
             case 0 -> removed.add(records.remove(index));
             case 1, 2 -> {
                 if (!removed.isEmpty()) {
@@ -72,6 +81,16 @@ final class RandomRecordChanges {
         return scopes;
     }
 
+    private DecodedRecord revocation(RecordHeader granted, NodeGrant grant) {
+        var subject = new Subject(granted.subject().cluster(), "key:" + grant.recordKey());
+        var payload = new Payload.Revocation(grant.recordKey(), "the node was removed");
+        var version = new RecordVersion(1, ++sequence);
+        return new DecodedRecord(
+                new RecordHeader(
+                        payload.type(), subject, granted.writer(), new Scope.Fabric(), version),
+                payload);
+    }
+
     private DecodedRecord newer(DecodedRecord old) {
         var header = old.header();
         return new DecodedRecord(
@@ -93,8 +112,12 @@ final class RandomRecordChanges {
                             current.serviceCidrs(),
                             current.fabricCidr(),
                             current.connectors(),
-                            1_300 + random.nextInt(100));
-            case NodeGrant current -> changed(current);
+                            1_300 + random.nextInt(100),
+                            current.lanKey(),
+                            current.cloud());
+            case NodeGrant current -> random.nextInt(6) == 0 ? current : changed(current);
+            case ActiveConnectors _ -> new ActiveConnectors(List.of(Fabrics.subject(anyNode())));
+            case Community current when random.nextInt(4) == 0 -> current;
             case Community current ->
                     new Community(
                             current.name(), toggled(current.members(), Fabrics.subject(anyNode())));
@@ -111,11 +134,19 @@ final class RandomRecordChanges {
     }
 
     private NodeGrant changed(NodeGrant current) {
-        int field = random.nextInt(6);
-        var roles = List.of(List.of(Role.EDGE), List.of(Role.CLOUD), List.of(Role.CONNECTOR));
+        int field = random.nextInt(7);
+        var roles =
+                List.of(
+                        List.of(Role.EDGE),
+                        List.of(Role.EDGE, Role.RELAY),
+                        List.of(Role.AGENT),
+                        List.of(Role.CLOUD),
+                        List.of(Role.CONNECTOR));
+        // Two edges may have the same node address.
+        var addresses = new TreeSet<>(List.of(Fabrics.underlay(random.nextInt(2))));
         return new NodeGrant(
                 current.name(),
-                field == 0 ? new TreeSet<>(roles.get(random.nextInt(3))) : current.roles(),
+                field == 0 ? new TreeSet<>(roles.get(random.nextInt(5))) : current.roles(),
                 field == 1 ? "plant-" + random.nextInt(3) : current.site(),
                 current.zone(),
                 current.region(),
@@ -133,7 +164,12 @@ final class RandomRecordChanges {
                         ? toggled(current.backbone(), Fabrics.subject(anyNode()))
                         : current.backbone(),
                 current.recordKey(),
-                current.ikeKey());
+                current.ikeKey(),
+                current.possession(),
+                field == 6
+                        ? new CloudToEdgePolicy(random.nextInt(3) == 0, addresses)
+                        : current.access(),
+                current.publicPort());
     }
 
     private int anyNode() {

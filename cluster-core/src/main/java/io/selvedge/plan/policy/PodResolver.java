@@ -6,6 +6,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NodePods;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.Subject;
@@ -53,7 +54,11 @@ public final class PodResolver {
     private final Map<IpAddress, List<PolicyPod>> nodeClaims = new HashMap<>();
     private final Map<IpAddress, List<PolicyPod>> cloudClaims = new HashMap<>();
     private final Map<IpAddress, PolicyPod> resolved = new HashMap<>();
-    private Map<Subject, NodeRecords> nodes = Map.of();
+    private final Map<Subject, NodeRecords> nodes = new HashMap<>();
+    private PersistentSortedMap<Subject, PolicyInputs.NodeCidrs> grants =
+            PersistentSortedMap.empty();
+    private Map<Subject, NodePods> nodePods = Map.of();
+    private Map<Subject, PodAddresses> podAddresses = Map.of();
     private Map<String, PodIdentity> cloudPods = Map.of();
     private Map<IpAddress, LocalPod> localPods = Map.of();
     private LocalRecords localRecords = new LocalRecords(null, List.of(), List.of());
@@ -167,29 +172,26 @@ public final class PodResolver {
     }
 
     private void updateNodes(PolicyInputs inputs, Set<IpAddress> touched) {
-        var now = new HashMap<Subject, NodeRecords>();
-        inputs.nodes()
-                .forEach((node, grant) -> {
-                    var pods = inputs.policies().nodePods().get(node);
-                    if (node.equals(inputs.self())) {
-                        now.put(node, new NodeRecords(grant.podCidrs(), null, null));
-                    } else if (grant.edge() || pods != null) {
-                        var addresses = inputs.policies().podAddresses().get(node);
-                        now.put(node, new NodeRecords(grant.podCidrs(), pods, addresses));
-                    }
-                });
+        var grantsNow = PersistentSortedMap.copyOf(inputs.nodes());
+        var changed = new HashSet<>(grantsNow.changedKeys(grants));
+        changed.addAll(BucketedMap.changedKeys(nodePods, inputs.policies().nodePods()));
+        changed.addAll(BucketedMap.changedKeys(podAddresses, inputs.policies().podAddresses()));
+        grants = grantsNow;
+        nodePods = inputs.policies().nodePods();
+        podAddresses = inputs.policies().podAddresses();
         boolean cidrsChanged = false;
-        for (var node : BucketedMap.changedKeys(nodes, now)) {
-            var before = nodes.get(node);
-            var after = now.get(node);
-            cidrsChanged |=
-                    before == null || after == null || !before.cidrs().equals(after.cidrs());
-            claimNodePods(before, false, touched);
-            claimNodePods(after, true, touched);
+        for (var node : changed) {
+            var after = recordsOf(node, inputs.self());
+            var before = after == null ? nodes.remove(node) : nodes.put(node, after);
+            if (!Objects.equals(before, after)) {
+                cidrsChanged |=
+                        before == null || after == null || !before.cidrs().equals(after.cidrs());
+                claimNodePods(before, false, touched);
+                claimNodePods(after, true, touched);
+            }
         }
-        nodes = now;
         if (cidrsChanged) {
-            var cidrs = now.values().stream().flatMap(node -> node.cidrs().stream()).toList();
+            var cidrs = nodes.values().stream().flatMap(node -> node.cidrs().stream()).toList();
             var nodeAddresses = new HashSet<IpAddress>();
             for (var cidr : cidrs) {
                 nodeAddresses.add(cidr.gateway());
@@ -199,6 +201,18 @@ public final class PodResolver {
             touched.addAll(cloudClaims.keySet());
             touched.addAll(nodeClaims.keySet());
         }
+    }
+
+    /** Returns the records of a node, or null if Selvedge does not attach its pods. */
+    private @Nullable NodeRecords recordsOf(Subject node, Subject self) {
+        var grant = grants.get(node);
+        var pods = nodePods.get(node);
+        if (grant != null && node.equals(self)) {
+            return new NodeRecords(grant.podCidrs(), null, null);
+        }
+        return grant != null && (grant.edge() || pods != null)
+                ? new NodeRecords(grant.podCidrs(), pods, podAddresses.get(node))
+                : null;
     }
 
     private void claimNodePods(@Nullable NodeRecords node, boolean add, Set<IpAddress> touched) {

@@ -3,15 +3,16 @@
 package io.selvedge.plan.policy;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Role;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.service.RunningPod;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.trust.View;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state from which a node resolves pod addresses and compiles its network policies. The
@@ -43,21 +44,26 @@ public record PolicyInputs(
             TrustedPolicies policies,
             List<PodAttachment> attachments,
             List<RunningPod> runningPods) {
-        return new PolicyInputs(self, nodes(self, view), policies, attachments, runningPods);
+        return new PolicyInputs(self, nodes(self, view, null, Map.of()), policies, attachments, runningPods);
     }
 
-    /** Returns the nodes of a view that belong to the same cluster as {@code self}. */
-    public static Map<Subject, NodeCidrs> nodes(Subject self, View view) {
-        var nodes = new HashMap<Subject, NodeCidrs>();
-        view.grants()
-                .forEach((node, trusted) -> {
-                    var grant = trusted.payload();
-                    if (node.cluster().equals(self.cluster())) {
-                        nodes.put(
-                                node,
-                                new NodeCidrs(grant.roles().contains(Role.EDGE), grant.podCidrs()));
-                    }
-                });
-        return nodes;
+    /**
+     * Returns the nodes of a view that belong to the same cluster as {@code self}.
+     *
+     * @param earlier a view for which this method returned {@code earlierNodes}, or null
+     */
+    public static Map<Subject, NodeCidrs> nodes(
+            Subject self, View view, @Nullable View earlier, Map<Subject, NodeCidrs> earlierNodes) {
+        var changes = new TreeMap<Subject, @Nullable NodeCidrs>();
+        var grants = view.grants();
+        for (var node : earlier == null ? grants.keySet() : grants.changedKeys(earlier.grants())) {
+            var grant = grants.get(node);
+            changes.put(
+                    node,
+                    grant == null || !node.cluster().equals(self.cluster())
+                            ? null
+                            : new NodeCidrs(grant.payload().isEdge(), grant.payload().podCidrs()));
+        }
+        return PersistentSortedMap.copyOf(earlierNodes).withAll(changes);
     }
 }

@@ -5,6 +5,7 @@ package io.selvedge.plan.service;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.PersistentSortedSet;
 import io.selvedge.model.ServiceSpec.EndpointFlag;
 import io.selvedge.model.ServiceSpec.TopologyLevel;
 import io.selvedge.model.Subject;
@@ -18,7 +19,6 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -34,7 +34,7 @@ public final class EndpointLocality {
     private final NodeGrant own;
     private final ServiceRulesNodeConfig baseConfig;
     private final Map<Subject, PeerLink> links;
-    private final NavigableSet<Cidr> reachablePrefixes;
+    private final PersistentSortedSet<Cidr> reachablePrefixes;
     private final @Nullable Subject connector;
     private final RemoteEndpointAccess remote;
 
@@ -44,7 +44,7 @@ public final class EndpointLocality {
             NodeGrant own,
             ServiceRulesNodeConfig baseConfig,
             Map<Subject, PeerLink> links,
-            NavigableSet<Cidr> reachablePrefixes,
+            PersistentSortedSet<Cidr> reachablePrefixes,
             TrustedExports exports) {
         this.view = view;
         this.remote = new RemoteEndpointAccess(view, plan, own, links, exports);
@@ -110,9 +110,7 @@ public final class EndpointLocality {
                 grant.payload(),
                 baseConfig,
                 links,
-                previous != null && previous.plan == plan
-                        ? previous.reachablePrefixes
-                        : reachablePrefixes(plan, baseConfig),
+                reachablePrefixes(plan, baseConfig, previous),
                 TrustedExports.NONE);
     }
 
@@ -151,13 +149,25 @@ public final class EndpointLocality {
                         grant.payload(),
                         ServiceRulesNodeConfig.OTHER_CNI,
                         links,
-                        new TreeSet<>(),
+                        PersistentSortedSet.empty(),
                         TrustedExports.NONE);
     }
 
     /** Returns the prefixes that the packet filter allows local pods to reach. */
-    private static NavigableSet<Cidr> reachablePrefixes(
-            Plan plan, ServiceRulesNodeConfig baseConfig) {
+    private static PersistentSortedSet<Cidr> reachablePrefixes(
+            Plan plan, ServiceRulesNodeConfig baseConfig, @Nullable EndpointLocality previous) {
+        if (previous != null && previous.baseConfig.pods().equals(baseConfig.pods())) {
+            var prefixes = previous.reachablePrefixes;
+            var before = previous.plan.filter();
+            for (var key : plan.filter().changedKeys(before)) {
+                var planned = plan.filter().getOrDefault(key, before.get(key));
+                if (planned.resource() instanceof FilterResource.AllowedPair(var from, var to)
+                        && baseConfig.pods().contains(from)) {
+                    prefixes = prefixes.with(to, isAllowed(baseConfig.pods(), to, plan));
+                }
+            }
+            return prefixes;
+        }
         var reachablePrefixes = new TreeSet<Cidr>();
         for (var pods : baseConfig.pods()) {
             for (var planned :
@@ -167,7 +177,14 @@ public final class EndpointLocality {
                 }
             }
         }
-        return reachablePrefixes;
+        return PersistentSortedSet.copyOf(reachablePrefixes);
+    }
+
+    private static boolean isAllowed(Set<Cidr> pods, Cidr to, Plan plan) {
+        return pods.stream()
+                .filter(from -> from.isV6() == to.isV6())
+                .map(from -> new FilterResource.AllowedPair(from, to).key())
+                .anyMatch(plan.filter()::containsKey);
     }
 
     public ServiceRulesNodeConfig baseConfig() {
@@ -391,11 +408,11 @@ public final class EndpointLocality {
                 changed.add(node);
             }
         }
-        return addChangedLinks(before, changed)
-                        && before.addChangedLinks(this, changed)
-                        && !changed.contains(connector)
-                ? changed
-                : null;
+        if (!links.equals(before.links)) {
+            addChangedLinks(before, changed);
+            before.addChangedLinks(this, changed);
+        }
+        return addChangedPeers(before, changed) && !changed.contains(connector) ? changed : null;
     }
 
     /** Returns the limit that decides whether a local Service is part of its ServiceImport. */
@@ -409,38 +426,34 @@ public final class EndpointLocality {
         return List.of(own.name(), own.roles(), own.site(), own.zone(), own.region());
     }
 
-    /**
-     * Adds the nodes whose link or reachability differs from the other snapshot. Returns false if
-     * they cannot all be identified.
-     */
-    private boolean addChangedLinks(EndpointLocality other, Set<Subject> changed) {
+    private void addChangedLinks(EndpointLocality other, Set<Subject> changed) {
         links.forEach((peer, link) -> {
             if (!link.equals(other.links.getOrDefault(peer, PeerLink.STABLE))) {
                 changed.add(peer);
             }
         });
-        if (hasSamePlan(other)) {
-            return true;
-        }
-        plan.peers().keySet().stream()
-                .filter(peer -> !other.plan.peers().containsKey(peer))
-                .forEach(changed::add);
-        for (var prefix : reachablePrefixes) {
-            if (!other.reachablePrefixes.contains(prefix)) {
-                var node = view.podCidrOwner(prefix);
-                node = node == null ? other.view.podCidrOwner(prefix) : node;
-                if (node == null) {
-                    return false;
-                }
-                changed.add(node);
-            }
-        }
-        return true;
     }
 
-    @SuppressWarnings("ReferenceEquality") // fast path
-    private boolean hasSamePlan(EndpointLocality other) {
-        return plan == other.plan;
+    /**
+     * Adds the nodes that are peers or reachable in only one of the snapshots. Returns false if they
+     * cannot all be identified.
+     */
+    private boolean addChangedPeers(EndpointLocality before, Set<Subject> changed) {
+        for (var peer : plan.peers().changedKeys(before.plan.peers())) {
+            if (plan.peers().containsKey(peer) != before.plan.peers().containsKey(peer)) {
+                changed.add(peer);
+            }
+        }
+        for (var prefix : reachablePrefixes.changedElements(before.reachablePrefixes)) {
+            boolean added = reachablePrefixes.contains(prefix);
+            var node = (added ? view : before.view).podCidrOwner(prefix);
+            node = node == null ? (added ? before.view : view).podCidrOwner(prefix) : node;
+            if (node == null) {
+                return false;
+            }
+            changed.add(node);
+        }
+        return true;
     }
 
     private static boolean anyContains(Collection<Cidr> prefixes, IpAddress address) {

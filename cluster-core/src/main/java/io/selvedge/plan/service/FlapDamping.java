@@ -7,6 +7,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.paths.PathHealth;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Damps flapping peer health before it affects Service load balancing. A failing link is avoided
@@ -33,6 +34,12 @@ public final class FlapDamping {
             new HoldDown(PROBATION_MILLIS, PROBATION_MAX_MILLIS, RESET_MILLIS + 1);
 
     private final Map<Subject, PeerState> peerStates = new HashMap<>();
+    private Map<Subject, ProbeResult> probeResults = Map.of();
+
+    /** The last result of {@link #at}, which is valid until {@link #linksValidUntil}. */
+    private @Nullable Map<Subject, PeerLink> links;
+
+    private long linksValidUntil;
 
     /**
      * The probe result for a peer: its health, and its latency class ({@code distance}) as defined
@@ -88,8 +95,15 @@ public final class FlapDamping {
 
     /**
      * Records the current probe results of all peers, and forgets peers that are not in the map.
+     * The map must not be modified afterwards.
      */
+    @SuppressWarnings("ReferenceEquality") // the same results change no state
     public void probed(Map<Subject, ProbeResult> peers, long now) {
+        if (peers == probeResults) {
+            return;
+        }
+        probeResults = peers;
+        links = null;
         peerStates.keySet().retainAll(peers.keySet());
         peers.forEach((peer, probed) ->
                 peerStates.put(
@@ -101,11 +115,15 @@ public final class FlapDamping {
                                 .updated(probed, now)));
     }
 
-    /** Returns the damped state of the link to each peer at the given time. */
+    /** Returns the damped state of the link to each peer, as the same map until one can change. */
     public Map<Subject, PeerLink> at(long now) {
-        peerStates.replaceAll((_, peerState) -> peerState.at(now));
-        var links = new HashMap<Subject, PeerLink>();
-        peerStates.forEach((peer, peerState) -> links.put(peer, peerState.link()));
+        if (links == null || now >= linksValidUntil) {
+            peerStates.replaceAll((_, peerState) -> peerState.at(now));
+            var current = new HashMap<Subject, PeerLink>();
+            peerStates.forEach((peer, peerState) -> current.put(peer, peerState.link()));
+            linksValidUntil = due(now);
+            links = Map.copyOf(current);
+        }
         return links;
     }
 
@@ -114,6 +132,9 @@ public final class FlapDamping {
      * Long#MAX_VALUE} if there is none.
      */
     public long due(long now) {
+        if (links != null && now < linksValidUntil) {
+            return linksValidUntil;
+        }
         return peerStates.values().stream()
                 .mapToLong(PeerState::due)
                 .filter(due -> due > now)

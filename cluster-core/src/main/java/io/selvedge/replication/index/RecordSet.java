@@ -4,6 +4,7 @@ package io.selvedge.replication.index;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Digests;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
@@ -56,6 +57,11 @@ public final class RecordSet {
     private Map<Bytes, SignedRecord> bodiesOnHeap = new HashMap<>();
     private final CorruptRecords losses;
     private final Map<Bytes, Scope> unreadable = new HashMap<>();
+
+    /** The last result of {@link #digests}; null until that method is first called. */
+    private @Nullable PersistentSortedMap<Scope, Bytes> digests;
+
+    private final Set<Scope> staleDigests = new TreeSet<>();
     private long revision;
     private int size;
     private long bytes;
@@ -211,6 +217,12 @@ public final class RecordSet {
                 .toList();
     }
 
+    /** Like {@link #recordsOf(RecordPublicKey)}, but faster if one scope has all records. */
+    public List<SignedRecord> recordsOf(RecordPublicKey writer, Scope likely) {
+        var found = matching(likely, indexed -> indexed.writer().equals(writer));
+        return found.size() == writers.of(writer).records() ? found : recordsOf(writer);
+    }
+
     /**
      * Returns the highest stored version from a writer, or null if there is none. Does not read
      * record bodies.
@@ -300,6 +312,21 @@ public final class RecordSet {
         return index == null ? EMPTY_DIGEST : index.digest();
     }
 
+    /**
+     * Returns the digest of every scope that has records. The cost depends on the number of scopes
+     * that changed since the previous call.
+     */
+    public PersistentSortedMap<Scope, Bytes> digests() {
+        var changes = new HashMap<Scope, @Nullable Bytes>();
+        for (var scope : digests == null ? scopes() : staleDigests) {
+            changes.put(scope, indexes.get(scope) == null ? null : digest(scope));
+        }
+        staleDigests.clear();
+        var known = digests == null ? PersistentSortedMap.<Scope, Bytes>empty() : digests;
+        digests = known.withAll(changes);
+        return digests;
+    }
+
     /** Returns the number of stored records. */
     public int size() {
         return size;
@@ -349,7 +376,7 @@ public final class RecordSet {
                 entry.entries().forEach(indexed -> removeEntry(index, indexed));
                 scopes.add(scope);
                 removeIfEmpty(index);
-                revision++;
+                markChanged(scope);
             }
         });
         return scopes;
@@ -463,7 +490,14 @@ public final class RecordSet {
         losses.markRepaired(record.scope(), record.slotHash());
         unreadable.remove(record.slotHash());
         removeIfEmpty(index);
+        markChanged(record.scope());
+    }
+
+    private void markChanged(Scope scope) {
         revision++;
+        if (digests != null) {
+            staleDigests.add(scope);
+        }
     }
 
     private void removeIfEmpty(ScopeIndex index) {

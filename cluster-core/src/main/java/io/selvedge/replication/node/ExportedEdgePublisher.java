@@ -15,11 +15,14 @@ import io.selvedge.replication.trust.TrustedCluster;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,7 +59,11 @@ final class ExportedEdgePublisher {
         if (home == null || !home.hasConnector(key) || (view == last && published != null)) {
             return List.of();
         }
+        var previous = last;
         last = view;
+        if (published != null && previous != null && !mayDiffer(previous, view, home)) {
+            return List.of();
+        }
         var scope = new Scope.OfExports(home.name());
         var before = published == null ? read(stored, scope) : published;
         var desired = describe(view, home);
@@ -80,6 +87,21 @@ final class ExportedEdgePublisher {
         });
         published = desired;
         return signed;
+    }
+
+    /** Returns whether an edge in a shared Community may have another description. */
+    private static boolean mayDiffer(View before, View view, TrustedCluster home) {
+        if (!home.equals(before.clusterSet().own())) {
+            return true;
+        }
+        var nodes = new HashSet<>(view.rewrittenSince(before));
+        nodes.addAll(view.since(before).changedEndpoints());
+        return nodes.stream()
+                .flatMap(node -> Stream.of(before.grant(node), view.grant(node)))
+                .filter(Objects::nonNull)
+                .anyMatch(grant ->
+                        home.admission().communities().values().stream()
+                                .anyMatch(members -> members.contains(grant.payload().name())));
     }
 
     private static SortedMap<Subject, ExportedEdge> describe(View view, TrustedCluster home) {

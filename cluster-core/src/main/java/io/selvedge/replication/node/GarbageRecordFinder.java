@@ -45,7 +45,12 @@ final class GarbageRecordFinder {
         }
         var garbage = new ArrayList<>(inScopes(changed, stored, view));
         for (var key : view.trust().revokedSince(before.trust())) {
-            stored.recordsOf(key).stream()
+            var node = before.writerOf(key);
+            var records =
+                    node == null
+                            ? stored.recordsOf(key)
+                            : stored.recordsOf(key, new Scope.OfNode(node));
+            records.stream()
                     .filter(record -> !changed.contains(record.scope()) && view.isGarbage(record))
                     .forEach(garbage::add);
         }

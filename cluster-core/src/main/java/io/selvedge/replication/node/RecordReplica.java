@@ -428,6 +428,11 @@ public final class RecordReplica {
         }
     }
 
+    private boolean isNeighbourInfoStale(Subject node) {
+        var known = neighbours.live().get(node);
+        return node.equals(self.subject()) || (known != null && !known.equals(neighbourInfo(node)));
+    }
+
     private Gossip.NeighbourInfo neighbourInfo(Subject node) {
         var grant = view.grant(node);
         return grant == null
@@ -535,6 +540,7 @@ public final class RecordReplica {
      */
     private void updateView(Instant now, RandomGenerator random) {
         clusterSet.update(now, random); // the view that was restored from disk
+        var initial = view;
         while (!changed.isEmpty()) {
             var before = view;
             var stored = new TreeMap<Scope, List<DecodedRecord>>();
@@ -551,7 +557,11 @@ public final class RecordReplica {
         }
         gossip(new Gossip.QuotasChanged(this::quota), now, random);
         gossip(new Gossip.AclsChanged(view::scopeAcl), now, random);
-        updateNeighbours(now, random);
+        if (neighbours.live().isEmpty()
+                || view.grants().changedKeys(initial.grants()).stream()
+                        .anyMatch(this::isNeighbourInfoStale)) {
+            updateNeighbours(now, random);
+        }
         effects.add(new ReplicaEffect.ViewUpdated(viewForPlanning()));
     }
 

@@ -52,7 +52,7 @@ class ViewScaleTest {
         }
         long updateBytes = (memory.getCurrentThreadAllocatedBytes() - start) / CHANGES;
 
-        assertThat(updateBytes).isLessThan(fullBuildBytes / 10);
+        assertThat(updateBytes).isLessThan(fullBuildBytes / 1_000);
     }
 
     private static List<DecodedRecord> recordsOf(int node, int sequence) {

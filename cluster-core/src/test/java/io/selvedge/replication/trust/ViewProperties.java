@@ -56,7 +56,9 @@ class ViewProperties {
                 changed.add(change(stored, step, random));
             }
             view = view.update(recordsIn(stored, changed));
-            assertThat(view).as("step %d", step).isEqualTo(View.of(stored.values(), ROOT));
+            var rebuilt = View.of(stored.values(), ROOT);
+            assertThat(view).as("step %d", step).isEqualTo(rebuilt);
+            assertThat(view.cloudGrants()).isEqualTo(rebuilt.cloudGrants());
         }
     }
 

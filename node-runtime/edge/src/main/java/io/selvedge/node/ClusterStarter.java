@@ -254,7 +254,7 @@ final class ClusterStarter implements AutoCloseable {
 
     private static void updateSeeds(AkkaClusterManager running, View view) {
         running.update(
-                view.grants().values().stream()
+                view.cloudGrants().values().stream()
                         .map(grant -> grant.payload())
                         .filter(NodeGrant::hasAuthority)
                         .map(NodeGrant::fabricAddress)

@@ -2,8 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
+import io.selvedge.model.Cidr;
 import io.selvedge.model.Digests;
-import io.selvedge.plan.FilterResource;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.plan.FilterResource.FixedRules;
 import io.selvedge.plan.FilterResource.OwnPods;
@@ -11,6 +12,7 @@ import io.selvedge.plan.HostResource;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -37,14 +39,22 @@ public record BootFilter(String script) implements HostResource {
     public static SortedMap<String, PlannedResource<BootFilter>> of(Plan plan) {
         var filter = plan.filter();
         var elements = new TreeSet<NftFilterElement>();
-        filter.values().stream()
-                .map(PlannedResource::resource)
-                .filter(each -> each instanceof AllowedPair pair && isLocalPair(filter, pair))
-                .forEach(each -> NftFilterElement.of(each).forEach(elements::add));
+        var own = new ArrayList<Cidr>();
+        for (var planned : PersistentSortedMap.withPrefix(filter, "own ").values()) {
+            if (planned.resource() instanceof OwnPods(var cidr)) {
+                own.add(cidr);
+            }
+        }
+        for (var from : own) {
+            own.stream()
+                    .filter(to -> to.isV6() == from.isV6())
+                    .map(to -> new AllowedPair(from, to))
+                    .filter(pair -> filter.containsKey(pair.key()))
+                    .flatMap(NftFilterElement::of)
+                    .forEach(elements::add);
+        }
         for (var kind : BASE_KEY_PREFIXES) {
-            // '!' follows ' ' in ASCII, so this range covers all keys with the prefix.
-            var end = kind.substring(0, kind.length() - 1) + "!";
-            filter.subMap(kind, end)
+            PersistentSortedMap.withPrefix(filter, kind)
                     .values()
                     .forEach(each -> NftFilterElement.of(each.resource()).forEach(elements::add));
         }
@@ -63,13 +73,6 @@ public record BootFilter(String script) implements HostResource {
             break;
         }
         return boot;
-    }
-
-    /** Returns whether both prefixes of an allowed pair are pod CIDRs of this host. */
-    private static boolean isLocalPair(
-            SortedMap<String, PlannedResource<FilterResource>> filter, AllowedPair pair) {
-        return filter.containsKey(new OwnPods(pair.source()).key())
-                && filter.containsKey(new OwnPods(pair.destination()).key());
     }
 
     @Override

@@ -21,7 +21,7 @@ public final class ChangeLog {
 
     /**
      * The memory limit of the change log, as the number of retained changes times the number of
-     * nodes. Each change stores the state of all nodes, so a large fabric retains fewer changes.
+     * nodes. A change can store the state of all nodes, so a large fabric retains fewer changes.
      */
     private static final int MAX_NODE_ENTRIES = 50_000;
 

@@ -119,7 +119,7 @@ public final class NodeStatusBuilder {
         document.put("uptimeSeconds", uptimes);
         document.put("members", clusterManager == null ? List.of() : members(clusterManager));
         var digests = new LinkedHashMap<String, String>();
-        fabric.digests().forEach((scope, digest) -> digests.put(scope.toString(), digest));
+        fabric.digests().forEach((scope, digest) -> digests.put(scope.toString(), digest.hex()));
         document.put("digests", digests);
         document.put(
                 "tunnels",

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlannedResource;
-import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the single resources of a plan that the host checks need. */
@@ -16,20 +16,22 @@ final class PlanFacts {
 
     /** Returns the probe pod, or null if Selvedge manages no pods on the node. */
     static IpResource.@Nullable ProbePod probePod(Plan plan) {
-        return first(plan.ip().values(), IpResource.ProbePod.class);
+        return first(plan.ip(), "probe on ", IpResource.ProbePod.class);
     }
 
     static FilterResource.@Nullable FixedRules fixedRules(Plan plan) {
-        return first(plan.filter().values(), FilterResource.FixedRules.class);
+        return first(plan.filter(), "skeleton ", FilterResource.FixedRules.class);
     }
 
     static FilterResource.@Nullable FabricCidr fabricCidr(Plan plan) {
-        return first(plan.filter().values(), FilterResource.FabricCidr.class);
+        return first(plan.filter(), "fabric ", FilterResource.FabricCidr.class);
     }
 
     private static <T> @Nullable T first(
-            Collection<? extends PlannedResource<?>> resources, Class<T> type) {
-        for (var planned : resources) {
+            PersistentSortedMap<String, ? extends PlannedResource<?>> resources,
+            String keyPrefix,
+            Class<T> type) {
+        for (var planned : PersistentSortedMap.withPrefix(resources, keyPrefix).values()) {
             if (type.isInstance(planned.resource())) {
                 return type.cast(planned.resource());
             }

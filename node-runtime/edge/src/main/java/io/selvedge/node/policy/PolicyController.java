@@ -627,8 +627,8 @@ public final class PolicyController {
     @SuppressWarnings("ReferenceEquality") // an unchanged view is the same instance
     private Map<Subject, PolicyInputs.NodeCidrs> nodes(View view, Subject self) {
         if (view != nodesView) {
+            nodes = PolicyInputs.nodes(self, view, nodesView, nodes);
             nodesView = view;
-            nodes = PolicyInputs.nodes(self, view);
         }
         return nodes;
     }

@@ -17,7 +17,6 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.settings.NodeIdentity;
@@ -179,8 +178,6 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     private final GossipTraffic traffic = new GossipTraffic();
     private @Nullable GossipSocket socket;
     private @Nullable GossipSocket controlSocket;
-    private SortedMap<Scope, String> digests = new TreeMap<>();
-    private long digestRevision = -1;
     private int ticks;
 
     private ReplicationActor(
@@ -617,7 +614,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
      * other nodes rely on the connectors.
      */
     private List<Subject> cloudContacts() {
-        var grants = replica.view().grants();
+        var grants = replica.view().cloudGrants();
         var own = grants.get(self);
         boolean relayed =
                 (own == null || !own.payload().isConnectorOrAuthority())
@@ -635,11 +632,6 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
 
     private void publishStatus() {
         var records = replica.records();
-        if (records.revision() != digestRevision) {
-            digestRevision = records.revision();
-            digests = new TreeMap<>();
-            records.scopes().forEach(scope -> digests.put(scope, records.digest(scope).hex()));
-        }
         var grant = replica.view().grant(self);
         boolean endpoint = replica.view().endpoint(self) != null;
         // The only node of a fabric has no neighbour that could confirm its records.
@@ -651,7 +643,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
         statusRegistry.publish(
                 new StatusRegistry.Replication(
                         grant == null ? null : grant.payload(),
-                        digests,
+                        records.digests(),
                         endpoint && (alone || replica.isInSync()),
                         isCloudReachable(clock.instant()),
                         replica.rejections(),

@@ -10,8 +10,8 @@ import java.time.Instant;
 /**
  * Debounces view updates while records arrive in bulk. A single change is never delayed.
  *
- * <p>The cost of processing a view grows with the size of the fabric, however small the change is,
- * so processing every view while thousands of records arrive would starve other work. Times are
+ * <p>Applying a plan reads the host's whole configuration, however small the change is, so
+ * processing every view while thousands of records arrive would starve other work. Times are
  * monotonic milliseconds. Not thread-safe.
  */
 final class ViewDebouncer {

@@ -63,7 +63,7 @@ final class GatewaySelector {
                 .noneMatch(grant -> grant != null && grant.payload().isConnector())) {
             return List.of();
         }
-        return view.grants().values().stream()
+        return view.cloudGrants().values().stream()
                 .map(View.Trusted::payload)
                 .filter(grant -> acceptsReports(grant) && !grant.isConnector())
                 .map(Payload.NodeGrant::fabricAddress)

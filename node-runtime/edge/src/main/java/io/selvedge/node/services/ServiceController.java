@@ -378,7 +378,9 @@ public final class ServiceController {
             return started + WARM_UP_MILLIS;
         }
         var distances = new TreeMap<Subject, Integer>();
-        for (var peer : now.plan().peers().values()) {
+        var own = now.view().grant(now.plan().self());
+        boolean inCommunity = own == null || !own.payload().communities().isEmpty();
+        for (var peer : inCommunity ? now.plan().peers().values() : List.<PeerPlan>of()) {
             var probed = now.peers().get(peer.peer());
             if (peer.kind() == PeerPlan.Kind.COMMUNITY
                     && probed != null

@@ -9,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class ApplyHistory {
     static final int MAX_REVISIONS = 16;
 
-    private final Deque<AppliedRevision> revisions = new ArrayDeque<>();
+    private final Deque<Revision> revisions = new ArrayDeque<>();
     private @Nullable View lastView;
 
     /**
@@ -34,9 +35,28 @@ public final class ApplyHistory {
     public record AppliedRevision(
             String digest, boolean fresh, long appliedAt, @Nullable Long healthyAt) {}
 
+    /** A revision whose digest is computed when it is first read. */
+    private static final class Revision {
+        private Supplier<String> digest;
+        private final boolean fresh;
+        private final long appliedAt;
+        private @Nullable Long healthyAt;
+
+        Revision(Supplier<String> digest, boolean fresh, long appliedAt) {
+            this.digest = digest;
+            this.fresh = fresh;
+            this.appliedAt = appliedAt;
+        }
+
+        AppliedRevision read() {
+            var value = digest.get();
+            digest = () -> value;
+            return new AppliedRevision(value, fresh, appliedAt, healthyAt);
+        }
+    }
+
     /**
-     * Records that the plan for a view is fully applied to the host. The call is cheap unless the
-     * authority's records have changed.
+     * Records that the plan for a view is fully applied to the host.
      */
     synchronized void onApplied(View view, Subject self, long at) {
         var before = lastView;
@@ -44,9 +64,13 @@ public final class ApplyHistory {
         if (before != null && hasSameConfig(before, view)) {
             return;
         }
-        var digest = GrantDigest.expectedOn(view, self);
-        if (revisions.isEmpty() || !revisions.getLast().digest().equals(digest)) {
-            revisions.addLast(new AppliedRevision(digest, !revisions.isEmpty(), at, null));
+        var digest = GrantDigest.deferred(view, self);
+        var own = view.grant(self);
+        // The digest of a node in the cloud covers all records, so every change is a new revision.
+        if (revisions.isEmpty()
+                || (own != null && !own.payload().isEdge())
+                || !revisions.getLast().read().digest().equals(digest.get())) {
+            revisions.addLast(new Revision(digest, !revisions.isEmpty(), at));
             if (revisions.size() > MAX_REVISIONS) {
                 revisions.removeFirst();
             }
@@ -66,20 +90,18 @@ public final class ApplyHistory {
 
     /** Returns whether the node has not yet been healthy with the latest revision. */
     synchronized boolean isPending() {
-        return !revisions.isEmpty() && revisions.getLast().healthyAt() == null;
+        return !revisions.isEmpty() && revisions.getLast().healthyAt == null;
     }
 
     /** Records that the node is healthy with the latest applied revision. */
     synchronized void onHealthy(long at) {
         if (isPending()) {
-            var last = revisions.removeLast();
-            revisions.addLast(
-                    new AppliedRevision(last.digest(), last.fresh(), last.appliedAt(), at));
+            revisions.getLast().healthyAt = at;
         }
     }
 
     /** Returns the retained revisions, oldest first. */
     public synchronized List<AppliedRevision> revisions() {
-        return List.copyOf(revisions);
+        return revisions.stream().map(Revision::read).toList();
     }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.status;
 
+import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
@@ -49,7 +50,7 @@ public final class StatusRegistry {
      */
     public record Replication(
             @Nullable NodeGrant grant,
-            SortedMap<Scope, String> digests,
+            SortedMap<Scope, Bytes> digests,
             boolean inSync,
             boolean cloudReachable,
             SortedMap<RejectionReason, Long> rejections,
