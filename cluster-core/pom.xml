@@ -107,6 +107,10 @@
                 <classpath/>
                 <argument>org.openjdk.jmh.Main</argument>
                 <argument>${bench}</argument>
+                <argument>-p</argument>
+                <argument>edges=${bench.edges}</argument>
+                <argument>-p</argument>
+                <argument>community=${bench.community}</argument>
               </arguments>
             </configuration>
             <executions>
