@@ -66,10 +66,12 @@
 
   <profiles>
     <profile>
-      <!-- Used by ./selvedge bench jmh [PATTERN]. Benchmarks and JMH's generated code compile separately. -->
+      <!-- Used by ./selvedge bench jmh. Benchmarks and JMH's generated code compile separately. -->
       <id>bench</id>
       <properties>
         <bench>.*</bench>
+        <bench.edges>10000</bench.edges>
+        <bench.community>100</bench.community>
         <test.classes>${project.build.directory}/bench-classes</test.classes>
       </properties>
       <build>

@@ -161,7 +161,8 @@ public final class EndpointLocality {
             var before = previous.plan.filter();
             for (var key : plan.filter().changedKeys(before)) {
                 var planned = plan.filter().getOrDefault(key, before.get(key));
-                if (planned.resource() instanceof FilterResource.AllowedPair(var from, var to)
+                if (planned != null
+                        && planned.resource() instanceof FilterResource.AllowedPair(var from, var to)
                         && baseConfig.pods().contains(from)) {
                     prefixes = prefixes.with(to, isAllowed(baseConfig.pods(), to, plan));
                 }

@@ -39,6 +39,20 @@ class FlapDampingTest {
     }
 
     @Test
+    void reusesLinksUntilOneCanChange() {
+        var peer = new Subject("plant", "edge");
+        var results = Map.of(peer, new FlapDamping.ProbeResult(PathHealth.DOWN, 0));
+        damping.probed(results, 0);
+        var links = damping.at(0);
+        damping.probed(results, 1);
+
+        assertThat(damping.at(FlapDamping.DOWN_DELAY_MILLIS - 1)).isSameAs(links);
+        assertThat(damping.at(FlapDamping.DOWN_DELAY_MILLIS).values())
+                .extracting(PeerLink::state)
+                .containsExactly(State.DOWN);
+    }
+
+    @Test
     void extendsProbationForFlappingLinkUntilItIsStable() {
         var stable = new ArrayList<Boolean>();
         for (int flap = 0; flap < 8; flap++) {

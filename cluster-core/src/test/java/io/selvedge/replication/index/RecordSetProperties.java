@@ -76,6 +76,22 @@ class RecordSetProperties {
         }
     }
 
+    @Property(tries = 100)
+    void digestsFollowEveryChange(@ForAll("records") List<SignedRecord> records) {
+        var set = new RecordSet();
+        for (var record : records) {
+            var before = set.digests();
+            if (!set.remove(record)) {
+                set.merge(record);
+            }
+            assertThat(set.digests()).isEqualTo(new RecordSet(set.records()).digests());
+            assertThat(set.digests().changedKeys(before)).isSubsetOf(record.scope());
+            assertThat(set.digests()).isSameAs(set.digests());
+        }
+        set.records().forEach(set::remove);
+        assertThat(set.digests()).isEmpty();
+    }
+
     @Property(tries = 300)
     void slotVersionNeverDecreases(@ForAll("records") List<SignedRecord> records) {
         var set = new RecordSet();
