@@ -29,7 +29,7 @@ class CommandConventionsTest {
     /** The commands that change neither the fabric nor a node, and so need no dry run. */
     private static final Set<String> READ_ONLY =
             Set.of(
-                    ("backup,cds-keys,cds-train,cert verify,cert view,cluster list,cluster-info,"
+                    ("backup,cds-train,cert verify,cert view,cluster list,cluster-info,"
                                     + "completion,console,convergence,describe,diff,dns-log,doctor,"
                                     + "explain,get,help,history,images,man,migrate inspect,node,nodes,"
                                     + "ping,plan,resolve,rollout,service,status,support-bundle,swanctl,"

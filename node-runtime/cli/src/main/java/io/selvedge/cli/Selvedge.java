@@ -64,7 +64,7 @@ public final class Selvedge {
                     "dns-log",
                     "status",
                     "topology",
-                    "cds-keys",
+                    "cds-train",
                     "uninstall",
                     "upgrade",
                     "validate",
@@ -239,7 +239,7 @@ public final class Selvedge {
             case "service" -> new ServiceCommand(new AuthorityClient());
             case "status" -> new StatusCommand();
             case "topology" -> new TopologyCommand();
-            case "cds-keys" -> new CdsKeysCommand();
+            case "cds-train" -> new CdsTrainCommand();
             case "validate" -> new ValidateCommand();
             case "why-not" -> new WhyNotCommand(new AuthorityClient());
             case "backup" -> new PodBackupCommand.Backup();

@@ -18,7 +18,6 @@ import io.selvedge.kube.imports.ServiceExportStatusWriter;
 import io.selvedge.kube.operator.ClusterObjects;
 import io.selvedge.kube.operator.ClusterTokenClient;
 import io.selvedge.kube.operator.Operator;
-import io.selvedge.membership.ClusterSettings;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.NodeAuthority;
@@ -104,12 +103,6 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
             authority.runInBackground("renewal", new CertificateRenewalLoop(renewer, host));
         }
         return authority;
-    }
-
-    @Override
-    public NodeAuthority openForTraining(
-            Path directory, ClusterSettings clusterSettings, Runnable granted) throws IOException {
-        return CloudCdsTraining.open(directory, clusterSettings, granted);
     }
 
     private static CloudAuthority.Parameters parts(

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * Runs the training workload from which a build records class data sharing (CDS) archives. The
- * archives shorten the start of a JVM.
+ * Prepares the class data sharing (CDS) archives, which shorten the start of a JVM.
  */
 @NullMarked
 package io.selvedge.cds;

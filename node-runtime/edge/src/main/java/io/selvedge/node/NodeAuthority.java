@@ -3,7 +3,6 @@
 package io.selvedge.node;
 
 import io.selvedge.membership.ClusterComponent;
-import io.selvedge.membership.ClusterSettings;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
@@ -16,7 +15,6 @@ import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -128,17 +126,6 @@ public interface NodeAuthority extends AutoCloseable {
          * @throws IllegalArgumentException if a setting is invalid; the message names the setting
          */
         NodeAuthority open(NodeSettings settings, Host host) throws IOException;
-
-        /**
-         * Opens an authority for a throwaway fabric, so that the build can record its classes in
-         * the class data sharing (CDS) archive.
-         *
-         * @param directory an empty directory for the authority's state
-         * @param onGranted called when the authority has issued a grant
-         */
-        NodeAuthority openForTraining(
-                Path directory, ClusterSettings clusterSettings, Runnable onGranted)
-                throws IOException;
 
         static Optional<Provider> find() {
             return ServiceLoader.load(Provider.class).findFirst();

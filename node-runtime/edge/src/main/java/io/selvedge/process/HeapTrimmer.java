@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.process;
 
+import java.util.function.LongSupplier;
+
 /**
  * Returns unused heap memory to the operating system by triggering a full garbage collection after
  * the heap has grown.
@@ -11,11 +13,8 @@ package io.selvedge.process;
  * outage. Not thread-safe.
  */
 public final class HeapTrimmer {
-    /**
-     * The number of calls of {@link #trimIfGrown} between two checks of the heap size on an edge
-     * node.
-     */
-    private static final int CHECK_EVERY = 10;
+    /** The number of calls of {@link #trimIfGrown} between two checks of the heap size. */
+    static final int CHECK_EVERY = 10;
 
     private static final long GROWTH_MIN = 2 << 20;
 
@@ -29,22 +28,45 @@ public final class HeapTrimmer {
     /** The minimum growth, in bytes, that triggers a collection of a large heap. */
     private static final long LARGE_GROWTH_MIN = 32 << 20;
 
-    private final Runtime runtime = Runtime.getRuntime();
-    private final boolean small = runtime.maxMemory() < SMALL_HEAP_MAX;
-    private long sizeAfterGc = small ? 0 : runtime.totalMemory();
+    private final boolean small;
+    private final LongSupplier heapBytes;
+    private final Runnable collect;
+    private long sizeAfterGc;
+    private long sizeAtLastCheck;
     private int calls;
+
+    public HeapTrimmer() {
+        this(Runtime.getRuntime().maxMemory(), Runtime.getRuntime()::totalMemory, System::gc);
+    }
+
+    HeapTrimmer(long limitBytes, LongSupplier heapBytes, Runnable collect) {
+        this.small = limitBytes < SMALL_HEAP_MAX;
+        this.heapBytes = heapBytes;
+        this.collect = collect;
+        sizeAtLastCheck = heapBytes.getAsLong();
+        sizeAfterGc = small ? 0 : sizeAtLastCheck;
+    }
 
     /**
      * Triggers a full collection if the heap has grown since the last collection: by an eighth on
-     * an edge node, or by half on a cloud node. A collection takes about 50 ms on an edge node.
+     * an edge node, or by half on a cloud node. A collection takes about 50 ms on an edge node, but
+     * up to a second on a cloud node, which therefore waits until its heap has stopped growing
+     * quickly.
      */
     public void trimIfGrown() {
-        long grown = runtime.totalMemory() - sizeAfterGc;
+        if (++calls % CHECK_EVERY != 0) {
+            return;
+        }
+        long size = heapBytes.getAsLong();
+        long grown = size - sizeAfterGc;
+        boolean calm = size - sizeAtLastCheck < LARGE_GROWTH_MIN / 2;
+        sizeAtLastCheck = size;
         if (small
-                ? (calls++ % CHECK_EVERY == 0 && grown > Math.max(GROWTH_MIN, sizeAfterGc / 8))
-                : grown > Math.max(LARGE_GROWTH_MIN, sizeAfterGc / 2)) {
-            System.gc();
-            sizeAfterGc = runtime.totalMemory();
+                ? grown > Math.max(GROWTH_MIN, sizeAfterGc / 8)
+                : calm && grown > Math.max(LARGE_GROWTH_MIN, sizeAfterGc / 2)) {
+            collect.run();
+            sizeAfterGc = heapBytes.getAsLong();
+            sizeAtLastCheck = sizeAfterGc;
         }
     }
 }

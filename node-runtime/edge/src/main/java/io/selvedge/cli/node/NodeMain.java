@@ -3,7 +3,6 @@
 package io.selvedge.cli.node;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.cds.CdsTrainingCommand;
 import io.selvedge.cli.support.CommandGroup;
 import io.selvedge.cli.support.FabricQueryClient;
 import java.io.IOException;
@@ -49,8 +48,7 @@ public final class NodeMain extends CommandGroup {
                     "resolve",
                     "dns-log",
                     "why-not",
-                    "version",
-                    "cds-train");
+                    "version");
 
     public static void main(String[] args) {
         run(args, words -> commandLine(LazySubcommands.NONE, words), NodeMain::answer);
@@ -179,7 +177,6 @@ public final class NodeMain extends CommandGroup {
             case "service" -> new ServiceCommand(new NodeSocketClient());
             case "why-not" -> new WhyNotCommand(new NodeSocketClient());
             case "version" -> new VersionCommand();
-            case "cds-train" -> new CdsTrainingCommand();
             case "help" -> new HelpCommand();
             default -> throw LazySubcommands.unknown(name);
         };
