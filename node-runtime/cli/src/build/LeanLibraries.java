@@ -16,6 +16,7 @@ import org.objectweb.asm.Attribute;
 import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.ClassVisitor;
 import org.objectweb.asm.ClassWriter;
+import org.objectweb.asm.FieldVisitor;
 import org.objectweb.asm.Handle;
 import org.objectweb.asm.Label;
 import org.objectweb.asm.MethodVisitor;
@@ -108,8 +109,33 @@ static void shrink(Path file) throws IOException {
  * Copies a class without the metadata that only debuggers and the Scala compiler use.
  */
 static final class LeanClass extends ClassVisitor {
+    private String self = "";
+
+    /** Whether the class belongs to Scala or Akka, whose members nobody inspects by reflection for their generic types or parameter names. */
+    private boolean scala;
+
     LeanClass(ClassVisitor next) {
         super(Opcodes.ASM9, next);
+    }
+
+    @Override
+    public void visit(int version, int access, String name, String generic, String parent, String[] interfaces) {
+        self = name;
+        scala = name.startsWith("scala/") || name.startsWith("akka/");
+        super.visit(version, access, name, generic, parent, interfaces);
+    }
+
+    /** Reflection needs only the entries of the class itself and of its members. */
+    @Override
+    public void visitInnerClass(String name, String outer, String simple, int access) {
+        if (!scala || name.equals(self) || outer == null || outer.equals(self)) {
+            super.visitInnerClass(name, outer, simple, access);
+        }
+    }
+
+    @Override
+    public FieldVisitor visitField(int access, String name, String type, String generic, Object value) {
+        return super.visitField(access, name, type, scala ? null : generic, value);
     }
 
     @Override
@@ -125,7 +151,7 @@ static final class LeanClass extends ClassVisitor {
             int access, String name, String type, String generic, String[] thrown) {
         return name.equals("$deserializeLambda$")
                 ? null
-                : new LeanMethod(super.visitMethod(access, name, type, generic, thrown));
+                : new LeanMethod(super.visitMethod(access, name, type, scala ? null : generic, thrown), scala);
     }
 }
 
@@ -138,8 +164,18 @@ static final class LeanMethod extends MethodVisitor {
                     + "Ljava/lang/invoke/MethodType;Ljava/lang/invoke/MethodHandle;"
                     + "Ljava/lang/invoke/MethodType;)Ljava/lang/invoke/CallSite;";
 
-    LeanMethod(MethodVisitor next) {
+    private final boolean scala;
+
+    LeanMethod(MethodVisitor next, boolean scala) {
         super(Opcodes.ASM9, next);
+        this.scala = scala;
+    }
+
+    @Override
+    public void visitParameter(String name, int access) {
+        if (!scala) {
+            super.visitParameter(name, access);
+        }
     }
 
     @Override
