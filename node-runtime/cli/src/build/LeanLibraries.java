@@ -111,7 +111,7 @@ static void shrink(Path file) throws IOException {
 static final class LeanClass extends ClassVisitor {
     private String self = "";
 
-    /** Whether the class belongs to Scala or Akka, whose members nobody inspects by reflection for their generic types or parameter names. */
+    /** Whether the class belongs to Scala or Akka, whose generic member types and parameter names no library reads by reflection. */
     private boolean scala;
 
     LeanClass(ClassVisitor next) {
