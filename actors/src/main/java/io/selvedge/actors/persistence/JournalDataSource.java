@@ -133,8 +133,11 @@ record JournalDataSource(
         // WRITE_DELAY=0 writes a commit before it returns instead of half a second later. The async
         // file system prevents a thread interrupt from closing the file for the whole process.
         // DATABASE_TO_UPPER=FALSE is needed because the Akka plugin quotes some lower-case names.
+        // MAX_LENGTH_INPLACE_LOB stores events in their rows. By default, H2 stores a value of more
+        // than 256 bytes separately, which costs further index entries and disk writes.
         var url =
-                "jdbc:h2:%s:async:%s;WRITE_DELAY=0;DATABASE_TO_UPPER=FALSE;DB_CLOSE_ON_EXIT=FALSE"
+                ("jdbc:h2:%s:async:%s;WRITE_DELAY=0;DATABASE_TO_UPPER=FALSE;DB_CLOSE_ON_EXIT=FALSE"
+                                + ";MAX_LENGTH_INPLACE_LOB=16384")
                         .formatted(H2FsyncFileSystem.SCHEME, file.directory().resolve("journal"));
         return new JournalDataSource(file, Dialect.H2, url, "", "");
     }

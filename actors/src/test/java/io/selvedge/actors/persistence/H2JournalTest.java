@@ -10,6 +10,7 @@ import akka.persistence.query.Offset;
 import akka.persistence.query.PersistenceQuery;
 import com.typesafe.config.ConfigFactory;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
@@ -122,6 +123,32 @@ class H2JournalTest extends JournalContract {
                 assertThat(rows.getString(1)).contains("\"event_id\" > ?", "\"event_id\" <= ?");
             }
         }
+    }
+
+    /** Every write is synced, so each additional write would delay all entities. */
+    @Test
+    void writesATransactionOfManyEventsAtOnce(@TempDir Path directory) throws Exception {
+        try (var journal = open(directory);
+                var connection = journal.reads().getConnection();
+                var statement = connection.createStatement()) {
+            long before = setting(connection, "info.FILE_WRITE");
+
+            statement.execute(
+                    """
+                    INSERT INTO event_journal (persistence_id, sequence_number, writer,
+                      event_ser_id, event_ser_manifest, event_payload)
+                    SELECT 'node', X, 'writer', 1, 'event', STRINGTOUTF8(REPEAT('x', 4000))
+                    FROM SYSTEM_RANGE(1, 400)
+                    """);
+
+            assertThat(setting(connection, "info.FILE_WRITE") - before).isLessThan(8);
+            assertThat(setting(connection, "MAX_LENGTH_INPLACE_LOB")).isGreaterThan(4000);
+        }
+    }
+
+    private static long setting(Connection connection, String name) throws SQLException {
+        var sql = "SELECT SETTING_VALUE FROM INFORMATION_SCHEMA.SETTINGS WHERE SETTING_NAME = ?";
+        return Sql.query(connection, sql, row -> row.getLong(1), name).getFirst();
     }
 
     private static Journal open(Path directory) throws JournalException {
