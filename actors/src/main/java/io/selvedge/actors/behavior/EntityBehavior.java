@@ -218,12 +218,15 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
             toForward.addAll(decision.outgoing());
             toForward.addAll(entity.outstanding(after));
         } else {
-            decision.outgoing().forEach(callbacks.commandSink());
-            if (command instanceof NodeCommand.Declare) {
+            if (command instanceof NodeCommand.Declare && replyTo != null) {
+                // The caller sends the request, in order to learn whether it is rejected.
                 entity.outstanding(after).stream()
                         .filter(pending -> pending.command() instanceof FabricCommand.Allocate)
                         .forEach(toForward::add);
             }
+            decision.outgoing().stream()
+                    .filter(envelope -> !toForward.contains(envelope))
+                    .forEach(callbacks.commandSink());
             scheduleResend(after);
         }
         int eventCount = decision.events().size();

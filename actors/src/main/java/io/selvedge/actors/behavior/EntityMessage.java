@@ -50,7 +50,7 @@ public sealed interface EntityMessage {
      * @param decided the number of events that the command persisted
      * @param problems messages that each describe an error and its fix
      * @param outgoing the commands that the caller must forward to other entities. A sharded entity
-     *     sends its commands itself and lists only a node's pending request for addresses here. By
+     *     sends its commands itself, except for a declared node's pending request for addresses. By
      *     forwarding that request, the caller learns whether it is rejected.
      * @param receipt the acknowledgement for the node that sent reports, or null if the command did
      *     not come from a node
