@@ -14,22 +14,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.snakeyaml.engine.v2.api.Dump;
-import org.snakeyaml.engine.v2.api.DumpSettings;
-import org.snakeyaml.engine.v2.common.FlowStyle;
 
 /**
  * Serializes accepted objects as single-line YAML, and hashes them. Only the objects that changed
  * since the previous call are processed, because typically one of thousands changes at a time.
  */
 final class ManifestTextCache {
-    private static final DumpSettings LINE =
-            DumpSettings.builder()
-                    .setDereferenceAliases(true)
-                    .setDefaultFlowStyle(FlowStyle.FLOW)
-                    .setWidth(Integer.MAX_VALUE)
-                    .build();
-
     private final SortedMap<String, Text> policies = new TreeMap<>();
     private final SortedMap<String, Text> others = new TreeMap<>();
     private LastGoodObjects current = LastGoodObjects.EMPTY;
@@ -125,6 +115,6 @@ final class ManifestTextCache {
 
     /** Serializes a value as single-line YAML without a trailing newline. */
     static String line(Object value) {
-        return new Dump(LINE).dumpToString(value).strip();
+        return SingleLineYaml.of(value);
     }
 }

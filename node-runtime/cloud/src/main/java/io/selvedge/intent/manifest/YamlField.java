@@ -16,6 +16,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.DumpSettings;
 import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.common.FlowStyle;
 import org.snakeyaml.engine.v2.common.ScalarStyle;
 import org.snakeyaml.engine.v2.composer.Composer;
 import org.snakeyaml.engine.v2.exceptions.Mark;
@@ -23,6 +24,7 @@ import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
 import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.NodeTuple;
 import org.snakeyaml.engine.v2.nodes.ScalarNode;
 import org.snakeyaml.engine.v2.nodes.SequenceNode;
 import org.snakeyaml.engine.v2.nodes.Tag;
@@ -94,8 +96,28 @@ public record YamlField(String file, String path, Node node) {
      * Wraps an object that is already structured data, consisting of maps, lists and scalar values.
      */
     static YamlField of(String file, Map<String, ?> object) {
-        var plain = new StandardRepresenter(DumpSettings.builder().build());
-        return new YamlField(file, "", plain.represent(object));
+        return new YamlField(file, "", nodeOf(object));
+    }
+
+    /** Converts the common types itself, which is several times as fast as the library. */
+    private static Node nodeOf(@Nullable Object value) {
+        return switch (value) {
+            case String text -> new ScalarNode(Tag.STR, text, ScalarStyle.PLAIN);
+            case Integer number -> new ScalarNode(Tag.INT, number.toString(), ScalarStyle.PLAIN);
+            case Boolean flag -> new ScalarNode(Tag.BOOL, flag.toString(), ScalarStyle.PLAIN);
+            case List<?> list -> {
+                var items = new ArrayList<Node>(list.size());
+                list.forEach(item -> items.add(nodeOf(item)));
+                yield new SequenceNode(Tag.SEQ, items, FlowStyle.AUTO);
+            }
+            case Map<?, ?> map -> {
+                var fields = new ArrayList<NodeTuple>(map.size());
+                map.forEach((key, field) -> fields.add(new NodeTuple(nodeOf(key), nodeOf(field))));
+                yield new MappingNode(Tag.MAP, fields, FlowStyle.AUTO);
+            }
+            case null, default ->
+                    new StandardRepresenter(DumpSettings.builder().build()).represent(value);
+        };
     }
 
     public SourceLocation location() {
@@ -108,8 +130,10 @@ public record YamlField(String file, String path, Node node) {
 
     /** Returns the named field of this mapping, or null if the field is absent or null. */
     public @Nullable YamlField find(String name) throws ManifestException {
-        var found = fields().get(name);
-        return found == null || found.isNull() ? null : found;
+        var found = values().get(name);
+        return found == null || found.getTag().equals(Tag.NULL)
+                ? null
+                : new YamlField(file, child(name), found);
     }
 
     /**
@@ -128,17 +152,22 @@ public record YamlField(String file, String path, Node node) {
 
     /** Returns the fields of this mapping in document order. A duplicate key is an error. */
     SequencedMap<String, YamlField> fields() throws ManifestException {
+        var fields = new LinkedHashMap<String, YamlField>();
+        values().forEach((name, value) -> fields.put(name, new YamlField(file, child(name), value)));
+        return fields;
+    }
+
+    private SequencedMap<String, Node> values() throws ManifestException {
         if (!(node instanceof MappingNode mapping)) {
             throw wrongType("a mapping");
         }
-        var fields = new LinkedHashMap<String, YamlField>();
+        var fields = new LinkedHashMap<String, Node>();
         for (var entry : mapping.getValue()) {
             if (!(entry.getKeyNode() instanceof ScalarNode key)) {
                 throw fault("has a key that is not a string", "use a plain string as the key");
             }
             String name = key.getValue();
-            var field = new YamlField(file, child(name), entry.getValueNode());
-            if (fields.put(name, field) != null) {
+            if (fields.put(name, entry.getValueNode()) != null) {
                 throw new ManifestException(
                         locationOf(key, child(name))
                                 .error(
