@@ -47,6 +47,7 @@ import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -217,7 +218,10 @@ public final class CloudAuthority implements NodeAuthority {
                                     status,
                                     objects,
                                     now -> {
-                                        progress.set(now);
+                                        var before = progress.getAndSet(now).deliveredId();
+                                        if (!Objects.equals(before, now.deliveredId())) {
+                                            batcher.flush();
+                                        }
                                         api.intentListener()
                                                 .onIntentChanged(
                                                         now.pendingId(), now.deliveredId());
@@ -227,6 +231,7 @@ public final class CloudAuthority implements NodeAuthority {
             }
             var component =
                     entities.sharding()
+                            .and(controller == null ? ClusterComponent.NONE : controller.retryOnStart())
                             .and(
                                     new AuditProjections(
                                             journal,

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
+import akka.actor.typed.ActorSystem;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.EntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
@@ -15,6 +16,7 @@ import io.selvedge.intent.directory.DirectoryWatcher;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.kube.status.KubeStatusWriter;
+import io.selvedge.membership.ClusterComponent;
 import io.selvedge.model.Intent;
 import io.selvedge.node.status.IntentSourceState;
 import io.selvedge.replication.record.SignedRecord;
@@ -222,6 +224,19 @@ final class IntentController implements AutoCloseable {
     void updateDerivedServices(DerivedServiceAllocator.Request request) {
         services.updateDerivedServices(request);
         wakeUps.release();
+    }
+
+    /**
+     * Returns a component that ends the delay after a failed reconciliation when it starts. It must
+     * start after the entities, whose absence may have caused the failure.
+     */
+    ClusterComponent retryOnStart() {
+        return new ClusterComponent() {
+            @Override
+            public void startOn(ActorSystem<?> system) {
+                wakeUps.release();
+            }
+        };
     }
 
     /** Receives the records that the entities on this node publish. */

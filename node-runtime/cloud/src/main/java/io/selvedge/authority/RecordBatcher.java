@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Forwards published records to listeners in order and in batches. The first records are forwarded
@@ -30,7 +31,16 @@ final class RecordBatcher {
 
     private final List<Consumer<List<SignedRecord>>> listeners = new CopyOnWriteArrayList<>();
     private final List<SignedRecord> queued = new ArrayList<>();
-    private boolean forwarding;
+    private final Backoff delay;
+    private @Nullable Thread forwarder;
+
+    RecordBatcher() {
+        this(BATCH_DELAY);
+    }
+
+    RecordBatcher(Backoff delay) {
+        this.delay = delay;
+    }
 
     /** Adds a listener for future batches. Listeners are called by one thread at a time. */
     void addListener(Consumer<List<SignedRecord>> listener) {
@@ -39,14 +49,23 @@ final class RecordBatcher {
 
     synchronized void add(List<SignedRecord> records) {
         queued.addAll(records);
-        if (!forwarding) {
-            forwarding = true;
-            Thread.ofVirtual().name("publishing").start(this::forward);
+        if (forwarder == null) {
+            forwarder = Thread.ofVirtual().name("publishing").start(this::forward);
+        }
+    }
+
+    /**
+     * Ends the delay of a large batch, because the change that produced it is complete. A small
+     * batch still waits, so that a series of small changes is forwarded together.
+     */
+    synchronized void flush() {
+        if (queued.size() >= LARGE_BATCH_SIZE) {
+            LockSupport.unpark(forwarder);
         }
     }
 
     private void forward() {
-        var backoff = BATCH_DELAY;
+        var backoff = delay;
         for (var records = take(); !records.isEmpty(); records = take()) {
             for (var listener : listeners) {
                 listener.accept(records);
@@ -59,7 +78,9 @@ final class RecordBatcher {
     private synchronized List<SignedRecord> take() {
         var taken = List.copyOf(queued);
         queued.clear();
-        forwarding = !taken.isEmpty();
+        if (taken.isEmpty()) {
+            forwarder = null;
+        }
         return taken;
     }
 }
