@@ -119,25 +119,26 @@ record LargeClusterBenchmark(
         progress.print(
                 "added %d nodes and as many Services; starting the cloud node"
                         .formatted(synthetic.size()));
-        double seconds =
-                seconds(
-                        () -> build.lab("start", CLOUD),
-                        () -> {
-                            Await.sleep(
-                                    Duration.ofSeconds(
-                                            1)); // Poll only once per second. Each metrics
-                            // request makes the node read its nftables
-                            // state, which would slow down the
-                            // measured startup.
-                            return records(CLOUD) >= all;
-                        });
-        progress.print("all records signed after %.0f s".formatted(seconds));
+        double seconds = seconds(() -> build.lab("start", CLOUD), () -> hasRecordsOrPause(all));
+        progress.print("all records signed after %.1f s".formatted(seconds));
         stopped.forEach(edge -> build.lab("start", edge));
         if (!Await.until(
                 TIMEOUT, () -> EDGES.stream().allMatch(edge -> records(edge) > synthetic.size()))) {
             throw new LabException("the edges did not receive all Services within " + TIMEOUT);
         }
         return seconds;
+    }
+
+    /**
+     * Returns whether the cloud node has a number of records, and otherwise pauses. Each request
+     * costs the node CPU time, so the pause is short only near the end.
+     */
+    private boolean hasRecordsOrPause(long all) {
+        long missing = all - records(CLOUD);
+        if (missing > 0) {
+            Await.sleep(Duration.ofMillis(missing < synthetic.size() ? 200 : 1_000));
+        }
+        return missing <= 0;
     }
 
     private static long records(String node) {
