@@ -8,7 +8,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 export LC_ALL=C
 work="$(mktemp -d)"
-lab() { ./selvedge lab "$@" --lab record-classes; }
+lab() { ./selvedge lab "$@" --lab classes; }
 trap 'lab down; rm -rf "$work"' EXIT
 
 record() { # OPTION...: the options of 'lab up'
