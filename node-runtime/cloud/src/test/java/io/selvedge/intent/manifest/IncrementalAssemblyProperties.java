@@ -98,7 +98,11 @@ class IncrementalAssemblyProperties {
         put(IntentKind.CLUSTER, "suzhou", "", "spec: { cidrs: [10.30.0.0/16] }");
         putSlice("a", "a", 2, "192.168.1.2", true);
         putSlice("b", "b", 3, "10.244.3.2", true);
-        putService("a", "10.96.0.1", 0, ", externalIPs: [192.168.1.4]");
+        put(
+                IntentKind.SERVICE,
+                "a",
+                "",
+                "spec: { clusterIP: 10.96.0.1, ports: [{ port: 10250 }], externalIPs: [192.168.1.4] }");
         putService("b", "10.96.0.2", 0, ", trafficDistribution: PreferClose");
         var last = update();
         if (!cni.isEmpty() && random.nextBoolean()) {
