@@ -139,7 +139,9 @@ class AuthorityChangeCostIT {
                 time(
                         cloud,
                         () -> manifests.move(edge, "a", "b"),
-                        payload -> payload instanceof NodeGrant grant && grant.zone().equals("b")));
+                        payload -> payload instanceof NodeGrant grant
+                                && grant.name().equals(LargeFabricManifests.name(edge))
+                                && grant.zone().equals("b")));
         times.put(
                 "addedNode",
                 time(

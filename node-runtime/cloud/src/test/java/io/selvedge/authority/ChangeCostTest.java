@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Follows single changes from a manifest directory to the entities, and checks that the allocated
- * memory, which stands for the work, does not grow with the number of edges.
+ * memory, as a measure of the work, does not grow with the number of edges.
  */
 class ChangeCostTest {
     private static final int FEW = 200;
