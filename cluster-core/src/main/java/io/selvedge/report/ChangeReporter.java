@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  * observed, and are marked "as found". The full peer list is reported too, so that the authority
  * can detect tunnels that the previous process removed without a report.
  *
+ * <p>Only the first rekey after each change of a tunnel is reported. Tunnels are rekeyed every
+ * hour, so further reports would fill the journal of an idle fabric.
+ *
  * <p>Not thread-safe.
  */
 public final class ChangeReporter {
@@ -47,6 +50,7 @@ public final class ChangeReporter {
     private @Nullable Subject resentUpTo;
     private final Map<Subject, PathState> pathStates = new TreeMap<>();
     private final Set<Subject> unobserved = new HashSet<>();
+    private final Set<Subject> rekeyed = new HashSet<>();
     private final Map<Subject, HealthChange> tunnelHealth = new TreeMap<>();
     private @Nullable HealthChange nodeHealth;
 
@@ -132,6 +136,8 @@ public final class ChangeReporter {
                 pathStates.remove(peer);
                 tunnelHealth.remove(peer);
                 unobserved.remove(peer);
+                rekeyed.remove(peer);
+
                 reports.add(
                         tunnel(peer, Stage.REMOVED, Way.NONE, cause("no longer planned", planned)));
             }
@@ -213,7 +219,7 @@ public final class ChangeReporter {
             var stage = stage(before, now);
             if (unobserved.remove(peer.peer())) {
                 reports.add(currentState(peer));
-            } else if (stage != null) {
+            } else if (stage != null && !isRepeatedRekey(peer.peer(), stage)) {
                 reports.add(
                         tunnel(
                                 peer.peer(),
@@ -223,6 +229,15 @@ public final class ChangeReporter {
             }
         }
         return reports;
+    }
+
+    /** Records a change of a tunnel, and returns whether it is a rekey that follows a rekey. */
+    private boolean isRepeatedRekey(Subject peer, Stage stage) {
+        if (stage == Stage.REKEYED) {
+            return !rekeyed.add(peer);
+        }
+        rekeyed.remove(peer);
+        return false;
     }
 
     /**

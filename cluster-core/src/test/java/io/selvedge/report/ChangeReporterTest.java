@@ -139,6 +139,20 @@ class ChangeReporterTest {
     }
 
     @Test
+    void reportsOneRekeyOfAnIdleTunnelInAYear() {
+        reporter.planned(plan);
+        observe(PeerPath.PathType.DIRECT, up(1, "10.99.2.2"));
+        assertThat(observe(PeerPath.PathType.DIRECT, up(2, "10.99.2.2"))).startsWith("REKEYED");
+
+        for (int hour = 3; hour < 365 * 24; hour++) {
+            assertThat(observe(PeerPath.PathType.DIRECT, up(hour, "10.99.2.2"))).isEmpty();
+        }
+
+        assertThat(observe(PeerPath.PathType.DIRECT, up(1, "10.99.7.7"))).startsWith("MOVED");
+        assertThat(observe(PeerPath.PathType.DIRECT, up(2, "10.99.7.7"))).startsWith("REKEYED");
+    }
+
+    @Test
     void reportsPeerInventoryWithFirstPlan() {
         var reports = reporter.planned(plan(Map.of()));
 
