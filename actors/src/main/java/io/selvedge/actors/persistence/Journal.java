@@ -33,16 +33,22 @@ public final class Journal implements AutoCloseable {
     private final HikariDataSource reads;
     private final JdbcMemberHeartbeats membership;
     private final @Nullable LineServer exports;
+    private final @Nullable H2Compactor compactor;
     private volatile boolean isClosed;
 
-    private Journal(JournalDataSource dataSource, JournalLock lock, JournalModeCheck mode) {
+    private Journal(JournalDataSource dataSource, Connection connection, JournalModeCheck mode)
+            throws JournalException {
         this.dataSource = dataSource;
-        this.lock = lock;
+        this.lock = JournalLock.acquire(dataSource, connection, mode);
         this.reads = pool(dataSource);
         this.membership = new JdbcMemberHeartbeats(reads, mode);
         this.exports =
                 dataSource.settings() instanceof JournalSettings.H2 file
                         ? BackupExportSocket.open(file, reads)
+                        : null;
+        this.compactor =
+                dataSource.settings() instanceof JournalSettings.H2
+                        ? H2Compactor.start(connection)
                         : null;
     }
 
@@ -60,7 +66,7 @@ public final class Journal implements AutoCloseable {
         var connection = dataSource.connect();
         try {
             JournalSchema.migrate(dataSource);
-            return new Journal(dataSource, JournalLock.acquire(dataSource, connection, mode), mode);
+            return new Journal(dataSource, connection, mode);
         } catch (JournalException | RuntimeException failed) {
             closeAfterFailure(connection, failed);
             throw failed;
@@ -158,6 +164,9 @@ public final class Journal implements AutoCloseable {
         isClosed = true;
         if (exports != null) {
             exports.close();
+        }
+        if (compactor != null) {
+            compactor.close();
         }
         reads.close();
         lock.close();
