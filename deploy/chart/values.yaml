@@ -24,6 +24,9 @@ cluster:
   # label node-role.kubernetes.io/selvedge-authority, and the connectors' label must have the value
   # 'agent'. An upgrade cannot set or clear it. See docs/how-to/install-for-production.md.
   authorityNode: ""
+  # The days for which the audit log retains the reports of nodes and the versions of Services.
+  # 0 retains everything. All other events are permanent.
+  auditRetentionDays: 400
   # The IP addresses or host names at which edges reach the connector, on UDP ports 500 and 4500 and
   # TCP port 7949. Required, except on a member with a single node.
   connectorPublicAddresses: []

@@ -76,7 +76,7 @@ record AuditEventMapper(
         return new AuditEvent(entry, read.changes, read.name);
     }
 
-    private static AuditEventMapper read(EntityId entity, Object event) {
+    static AuditEventMapper read(EntityId entity, Object event) {
         return switch (event) {
             case FabricEvent of -> FabricEventMapper.read(of);
             case NodeEvent of -> NodeEventMapper.read(entity, of);

@@ -51,6 +51,17 @@ public record AuditFactChange(String part, @Nullable AuditFact fact, boolean isF
     }
 
     /**
+     * Returns the time at which the change takes effect, as Unix time in milliseconds.
+     *
+     * @param previous the start of the part's previous value
+     */
+    long begins(AuditEvent event, long previous) {
+        return isAppendOnly()
+                ? Math.clamp(previous + 1, event.millis(), RelationalIntervalTree.LATEST)
+                : event.millis();
+    }
+
+    /**
      * Returns whether this change only repeats the value that the audit log already has. The stored
      * value then retains its original start time.
      */

@@ -28,6 +28,7 @@ import java.util.Optional;
  * <p>The journal reader skips a sequence number that does not appear within a few seconds, for
  * example when a cloud node freezes between writing and committing. If a later event of the same
  * entity reveals such a gap, this handler reads the missing events directly from the journal.
+ * Events that have expired also leave gaps; see {@link AuditCheckpoint}.
  */
 final class AuditHandler extends JdbcHandler<List<EventEnvelope<Object>>, JournalSession> {
     private final ActorSystem<?> system;
@@ -35,9 +36,13 @@ final class AuditHandler extends JdbcHandler<List<EventEnvelope<Object>>, Journa
 
     AuditHandler(ActorSystem<?> system) {
         this.system = system;
-        this.json =
-                JacksonObjectMapperProvider.get(system)
-                        .getOrCreate("jackson-json", Optional.empty());
+        this.json = mapper(system);
+    }
+
+    /** Returns the mapper for the events in {@link HistoryEntry#details}. */
+    static ObjectMapper mapper(ActorSystem<?> system) {
+        return JacksonObjectMapperProvider.get(system)
+                .getOrCreate("jackson-json", Optional.empty());
     }
 
     @Override
@@ -51,6 +56,7 @@ final class AuditHandler extends JdbcHandler<List<EventEnvelope<Object>>, Journa
                 var entity = PersistenceIds.of(event.persistenceId());
                 var known = last.containsKey(entity) ? last.get(entity) : recorder.last(entity);
                 for (var fresh : unrecordedEvents(known.sequence(), entity, event)) {
+                    known = recorder.skipExpired(known, fresh);
                     var next = fresh.withCorrectedTime(known.happened());
                     auditEvents.add(next);
                     known = known.advance(next.entry());
@@ -82,13 +88,6 @@ final class AuditHandler extends JdbcHandler<List<EventEnvelope<Object>>, Journa
 
     private List<AuditEvent> readMissing(EntityId entity, long from, long to)
             throws JsonProcessingException {
-        system.log()
-                .warn(
-                        "audit projection of {} missed events {} to {}; reading them directly from"
-                                + " the journal",
-                        entity,
-                        from,
-                        to);
         var journal =
                 PersistenceQuery.get(Adapter.toClassic(system))
                         .getReadJournalFor(JdbcReadJournal.class, JdbcReadJournal.Identifier());
@@ -97,6 +96,15 @@ final class AuditHandler extends JdbcHandler<List<EventEnvelope<Object>>, Journa
                         .runWith(Sink.seq(), system)
                         .toCompletableFuture()
                         .join();
+        if (!found.isEmpty()) {
+            system.log()
+                    .warn(
+                            "audit projection of {} missed events {} to {}; read them directly"
+                                    + " from the journal",
+                            entity,
+                            from,
+                            to);
+        }
         var auditEvents = new ArrayList<AuditEvent>();
         for (var event : found) {
             auditEvents.add(read(entity, event.sequenceNr(), event.event(), event.timestamp()));

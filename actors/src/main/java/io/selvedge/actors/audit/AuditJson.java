@@ -8,8 +8,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.model.ReportCause;
 
 /**
- * Converts {@link AuditFact} and {@link ReportCause} values to and from the JSON that is stored in
- * the audit tables.
+ * Converts {@link AuditFact}, {@link ReportCause} and {@link AuditCheckpoint} values to and from the
+ * JSON that is stored in the database.
  */
 final class AuditJson {
     private static final ObjectMapper MAPPER =
@@ -23,6 +23,14 @@ final class AuditJson {
 
     static ReportCause cause(String json) {
         return read(json, ReportCause.class);
+    }
+
+    static AuditCheckpoint checkpoint(String json) {
+        return read(json, AuditCheckpoint.class);
+    }
+
+    static String text(AuditCheckpoint checkpoint) {
+        return write(checkpoint, AuditCheckpoint.class);
     }
 
     static String text(AuditFact fact) {

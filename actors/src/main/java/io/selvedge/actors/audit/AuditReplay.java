@@ -17,7 +17,11 @@ public interface AuditReplay {
     /** Returns the current status. The result is the same object while nothing has changed. */
     FabricStatus current(Instant now);
 
-    /** Returns the status at a past time, including all reports that have arrived late. */
+    /**
+     * Returns the status at a past time, including all reports that have arrived late.
+     *
+     * @throws AuditExpired if events that describe that time have expired
+     */
     FabricStatus statusAt(Instant moment);
 
     /** Counts the state changes in consecutive periods of equal length. Scans all changes. */

@@ -24,6 +24,11 @@ public interface AuditTrail {
 
     HistoryResult history(Query query);
 
+    /**
+     * Returns the status at a past time.
+     *
+     * @throws AuditExpired if events that describe that time have expired
+     */
     FabricStatus statusAt(Instant moment);
 
     /**
@@ -94,8 +99,14 @@ public interface AuditTrail {
      * entity.
      */
     sealed interface HistoryResult {
-        /** The matching history entries, in the order in which they happened. */
-        record Entries(List<HistoryEntry> entries) implements HistoryResult {
+        /**
+         * The matching history entries, in the order in which they happened.
+         *
+         * @param expiredUntil the time up to which entries are missing because they have expired
+         *     (see {@link AuditRetention}), or null if no entry of the queried period has expired
+         */
+        record Entries(List<HistoryEntry> entries, @Nullable Instant expiredUntil)
+                implements HistoryResult {
             public Entries {
                 entries = List.copyOf(entries);
             }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
+import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.persistence.Sql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -75,9 +76,7 @@ final class JdbcAuditFactStore implements AutoCloseable {
             if (change.confirms(previous)) {
                 return;
             }
-            if (change.isAppendOnly()) {
-                begins = Math.clamp(interval.begins() + 1, begins, RelationalIntervalTree.LATEST);
-            }
+            begins = change.begins(event, interval.begins());
             if (interval.begins() == begins) {
                 // If two events have the same millisecond, the later event wins.
                 Sql.bind(delete, kind, id, part, begins).executeUpdate();
@@ -86,9 +85,31 @@ final class JdbcAuditFactStore implements AutoCloseable {
                 Sql.bind(update, begins, node, kind, id, part, interval.begins()).executeUpdate();
             }
         }
-        var fact = change.after(previous);
-        var json = fact == null ? null : AuditJson.text(fact);
-        Sql.bind(insert, kind, id, part, begins, ends, treeNode(fact, begins, ends), json)
+        insert(event.entity(), part, new Interval(begins, ends, change.after(previous)));
+    }
+
+    /** Stores the values of a checkpoint. Their parts must not have a value yet. */
+    void restore(EntityId entity, AuditCheckpoint checkpoint) throws SQLException {
+        for (var part : checkpoint.parts().entrySet()) {
+            var value = part.getValue();
+            insert(
+                    entity,
+                    part.getKey(),
+                    new Interval(value.begins(), RelationalIntervalTree.NEVER, value.fact()));
+        }
+    }
+
+    private void insert(EntityId entity, String part, Interval interval) throws SQLException {
+        var fact = interval.fact();
+        Sql.bind(
+                        insert,
+                        entity.kind().name(),
+                        entity.id(),
+                        part,
+                        interval.begins(),
+                        interval.ends(),
+                        treeNode(fact, interval.begins(), interval.ends()),
+                        fact == null ? null : AuditJson.text(fact))
                 .executeUpdate();
     }
 

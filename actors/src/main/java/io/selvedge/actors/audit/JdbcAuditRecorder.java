@@ -53,10 +53,12 @@ public final class JdbcAuditRecorder {
      * Writes events to the audit tables, skipping events that are already recorded. If this method
      * throws, the caller must roll the transaction back.
      *
-     * @throws IllegalArgumentException if an entity's sequence numbers have a gap
+     * @throws IllegalArgumentException if an entity's sequence numbers have a gap that is not the
+     *     result of expiry
      */
     public void record(List<AuditEvent> events) throws SQLException {
-        var fresh = fresh(events);
+        var resumed = new HashMap<EntityId, AuditCheckpoint>();
+        var fresh = fresh(events, resumed);
         positions.clear();
         try (var insert = connection.prepareStatement(HISTORY)) {
             for (var each : fresh) {
@@ -67,11 +69,30 @@ public final class JdbcAuditRecorder {
         }
         try (var intervals = new JdbcAuditFactStore(connection);
                 var names = new JdbcEntityNameWriter(connection)) {
+            for (var each : resumed.entrySet()) {
+                intervals.restore(each.getKey(), each.getValue());
+                names.recordId(each.getKey());
+            }
             for (var each : fresh) {
                 intervals.record(each);
                 names.record(each);
             }
         }
+    }
+
+    /**
+     * Returns the position from which an event continues. It differs from {@code known} if the
+     * event directly follows the last expired event of its entity.
+     */
+    Position skipExpired(Position known, AuditEvent event) throws SQLException {
+        long previous = event.entry().sequence() - 1;
+        if (previous <= known.sequence()) {
+            return known;
+        }
+        var checkpoint = new JdbcAuditCheckpoints(connection).of(event.entity());
+        return checkpoint.sequence() == previous
+                ? new Position(previous, known.happened().max(checkpoint.happened()))
+                : known;
     }
 
     Position last(EntityId entity) throws SQLException {
@@ -106,18 +127,32 @@ public final class JdbcAuditRecorder {
         return rows.isEmpty() ? Position.NONE : rows.getFirst();
     }
 
-    private List<AuditEvent> fresh(List<AuditEvent> events) throws SQLException {
+    /**
+     * Returns the events that are not recorded yet.
+     *
+     * @param resumed receives the checkpoints that are directly followed by one of those events
+     */
+    private List<AuditEvent> fresh(List<AuditEvent> events, Map<EntityId, AuditCheckpoint> resumed)
+            throws SQLException {
         var last = new HashMap<EntityId, Long>();
         var fresh = new ArrayList<AuditEvent>();
         for (var each : events) {
             long before = lastOf(each.entity(), last);
             long sequence = each.entry().sequence();
             if (sequence > before + 1) {
-                throw new IllegalArgumentException(
-                        "audit history of %s is missing event %d"
-                                .formatted(each.entity(), before + 1));
+                var checkpoint = new JdbcAuditCheckpoints(connection).of(each.entity());
+                if (sequence > checkpoint.sequence() + 1) {
+                    throw new IllegalArgumentException(
+                            "audit history of %s is missing event %d"
+                                    .formatted(
+                                            each.entity(),
+                                            Math.max(before, checkpoint.sequence()) + 1));
+                }
+                if (sequence == checkpoint.sequence() + 1) {
+                    resumed.put(each.entity(), checkpoint);
+                }
             }
-            if (sequence == before + 1) {
+            if (sequence > before) {
                 last.put(each.entity(), sequence);
                 fresh.add(each);
             }

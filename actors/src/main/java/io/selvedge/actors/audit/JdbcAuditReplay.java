@@ -244,6 +244,7 @@ public final class JdbcAuditReplay implements AuditReplay {
                 builder.add(fact);
             }
         });
+        trail.requireRetained(moment);
         return builder.at(moment, trail::nodeNames);
     }
 
@@ -268,12 +269,12 @@ public final class JdbcAuditReplay implements AuditReplay {
 
     @Override
     public @Nullable Instant changeBefore(Instant moment) {
-        return time("SELECT MAX(begins) FROM standing WHERE begins < " + moment.toEpochMilli());
+        return firstOrLastChange("MAX", 0, moment.toEpochMilli());
     }
 
     @Override
     public @Nullable Instant changeAfter(Instant moment) {
-        return time("SELECT MIN(begins) FROM standing WHERE begins > " + moment.toEpochMilli());
+        return firstOrLastChange("MIN", moment.toEpochMilli(), Long.MAX_VALUE);
     }
 
     @Override
@@ -282,7 +283,13 @@ public final class JdbcAuditReplay implements AuditReplay {
         parsed.clear();
     }
 
-    private @Nullable Instant time(String sql) {
+    /** Searches an open interval, without the changes at whose time the state has expired. */
+    private @Nullable Instant firstOrLastChange(String function, long after, long before) {
+        var expiredUntil = Objects.requireNonNullElse(trail.expiredUntil(), Instant.EPOCH);
+        var sql =
+                "SELECT %s(begins) FROM standing WHERE begins > %d AND begins < %d"
+                        .formatted(
+                                function, Math.max(after, expiredUntil.toEpochMilli() - 1), before);
         var millis = new long[1];
         forEachRow(sql, row -> millis[0] = row.getLong(1));
         return millis[0] == 0 ? null : Instant.ofEpochMilli(millis[0]);

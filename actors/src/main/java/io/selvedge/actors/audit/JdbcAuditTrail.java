@@ -54,10 +54,13 @@ public final class JdbcAuditTrail implements AuditTrail {
                                                 connection,
                                                 PolicyEntityIds.HISTORY,
                                                 PolicyEventMapper.summaryPattern(query.name()),
-                                                query))
+                                                query),
+                                        null)
                                 : why;
                 case EntityNameResolver.Resolution.Entity(var id) ->
-                        new HistoryResult.Entries(entries(connection, id, "%", query));
+                        new HistoryResult.Entries(
+                                entries(connection, id, "%", query),
+                                expiredUntil(connection, id, query));
             };
         } catch (SQLException failed) {
             throw new AuditUnavailable(failed);
@@ -69,7 +72,37 @@ public final class JdbcAuditTrail implements AuditTrail {
         long millis = Math.clamp(moment.toEpochMilli(), 1, RelationalIntervalTree.LATEST);
         var builder = new FabricStatusBuilder();
         forEachRow(database, factsAtSql(millis), row -> builder.add(datedFact(row)));
+        requireRetained(moment);
         return builder.at(moment, this::nodeNames);
+    }
+
+    /** Returns the time up to which events of any entity have expired, or null if none has. */
+    @Nullable Instant expiredUntil() {
+        try (var connection = database.getConnection()) {
+            return new JdbcAuditCheckpoints(connection).expiredUntil();
+        } catch (SQLException failed) {
+            throw new AuditUnavailable(failed);
+        }
+    }
+
+    /**
+     * Throws {@link AuditExpired} if the state at a time is incomplete. Call this method after
+     * reading the state, so that it also detects concurrent pruning.
+     */
+    void requireRetained(Instant moment) {
+        var expiredUntil = expiredUntil();
+        if (expiredUntil != null && moment.isBefore(expiredUntil)) {
+            throw new AuditExpired(moment, expiredUntil);
+        }
+    }
+
+    private static @Nullable Instant expiredUntil(Connection connection, EntityId id, Query query)
+            throws SQLException {
+        var checkpoint = new JdbcAuditCheckpoints(connection).of(id);
+        return query.after() < checkpoint.sequence()
+                        && millis(query.since(), 0) <= checkpoint.millis()
+                ? checkpoint.expiredUntil()
+                : null;
     }
 
     /** Receives one row of a query result. */
@@ -236,7 +269,7 @@ public final class JdbcAuditTrail implements AuditTrail {
         return bound == null ? fallback : bound.toEpochMilli();
     }
 
-    private static HistoryEntry entry(EntityId id, ResultSet row) throws SQLException {
+    static HistoryEntry entry(EntityId id, ResultSet row) throws SQLException {
         long nodeTime = row.getLong("node_time");
         boolean isReported = !row.wasNull();
         return new HistoryEntry(

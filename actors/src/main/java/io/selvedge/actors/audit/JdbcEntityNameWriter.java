@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
+import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.persistence.Sql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -25,16 +26,21 @@ final class JdbcEntityNameWriter implements AutoCloseable {
 
     void record(AuditEvent event) throws SQLException {
         if (event.entry().sequence() == 1) {
-            name(event, event.entity().id(), 0);
+            recordId(event.entity());
         }
         if (event.name() != null) {
-            name(event, event.name(), event.millis());
+            name(event.entity(), event.name(), event.millis());
         }
     }
 
-    private void name(AuditEvent event, String name, long since) throws SQLException {
-        var kind = event.entity().kind().name();
-        var id = event.entity().id();
+    /** Records that an entity's id is one of its names. */
+    void recordId(EntityId entity) throws SQLException {
+        name(entity, entity.id(), 0);
+    }
+
+    private void name(EntityId entity, String name, long since) throws SQLException {
+        var kind = entity.kind().name();
+        var id = entity.id();
         if (Sql.bind(update, since, id, since, kind, name).executeUpdate() == 0) {
             Sql.bind(insert, kind, name, id, since).executeUpdate();
         }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -75,6 +76,7 @@ public final class NamedHistory {
         }
         boolean known = latest instanceof AuditTrail.HistoryResult.Entries;
         var combined = new ArrayList<HistoryEntry>();
+        var results = new ArrayList<>(List.of(latest));
         for (var name : earlier) {
             var result =
                     trail.history(
@@ -88,13 +90,27 @@ public final class NamedHistory {
                                     query.notes()));
             known |= result instanceof AuditTrail.HistoryResult.Entries;
             combined.addAll(entries(result));
+            results.add(result);
         }
         combined.addAll(entries);
         // An earlier node's last events may follow the first events of its successor.
         combined.sort(Comparator.comparing(HistoryEntry::happened));
         var limited =
                 combined.subList(Math.max(0, combined.size() - query.limit()), combined.size());
-        return new Found(known ? new AuditTrail.HistoryResult.Entries(limited) : latest, entity);
+        var all = new AuditTrail.HistoryResult.Entries(limited, expiredUntil(results));
+        return new Found(known ? all : latest, entity);
+    }
+
+    private static @Nullable Instant expiredUntil(List<AuditTrail.HistoryResult> results) {
+        Instant latest = null;
+        for (var result : results) {
+            if (result instanceof AuditTrail.HistoryResult.Entries(_, var until)
+                    && until != null
+                    && (latest == null || until.isAfter(latest))) {
+                latest = until;
+            }
+        }
+        return latest;
     }
 
     /** Returns the ids of the earlier nodes or tunnels with the queried name, oldest first. */
@@ -123,7 +139,7 @@ public final class NamedHistory {
     }
 
     private static List<HistoryEntry> entries(AuditTrail.HistoryResult result) {
-        return result instanceof AuditTrail.HistoryResult.Entries(var entries)
+        return result instanceof AuditTrail.HistoryResult.Entries(var entries, _)
                 ? entries
                 : List.of();
     }

@@ -51,7 +51,8 @@ public final class Sql {
     }
 
     /** Prepares and runs an INSERT, UPDATE or DELETE statement. */
-    static void update(Connection connection, String sql, Object... values) throws SQLException {
+    public static void update(Connection connection, String sql, Object... values)
+            throws SQLException {
         try (var update = connection.prepareStatement(sql)) {
             bind(update, values).executeUpdate();
         }

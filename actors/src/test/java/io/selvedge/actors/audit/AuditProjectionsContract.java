@@ -171,7 +171,7 @@ abstract class AuditProjectionsContract {
 
     private List<Long> sequenceNumbers(String name) {
         var found = new JdbcAuditTrail(journal.reads()).history(Query.of(null, name));
-        return found instanceof HistoryResult.Entries(var entries)
+        return found instanceof HistoryResult.Entries(var entries, _)
                 ? entries.stream().map(HistoryEntry::sequence).sorted().toList()
                 : new ArrayList<>();
     }

@@ -140,7 +140,7 @@ class AuditScaleTest {
 
     private static int entries(AuditTrail trail, String name, int limit) {
         var found = trail.history(new Query(null, name, null, null, 0, limit, true));
-        return found instanceof HistoryResult.Entries(var entries) ? entries.size() : 0;
+        return found instanceof HistoryResult.Entries(var entries, _) ? entries.size() : 0;
     }
 
     private static void assertFast(String description, Supplier<Integer> query) {

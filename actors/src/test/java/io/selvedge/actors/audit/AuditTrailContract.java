@@ -424,7 +424,7 @@ abstract class AuditTrailContract {
     }
 
     private List<HistoryEntry> entries(Query query) {
-        return trail().history(query) instanceof HistoryResult.Entries(var entries)
+        return trail().history(query) instanceof HistoryResult.Entries(var entries, _)
                 ? entries
                 : Collections.emptyList();
     }

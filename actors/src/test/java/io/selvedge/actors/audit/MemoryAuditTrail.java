@@ -56,7 +56,7 @@ public final class MemoryAuditTrail implements AuditTrail, EntityNameResolver {
     public synchronized HistoryResult history(Query query) {
         return switch (resolve(query.kind(), query.name())) {
             case Resolution.Unresolved(var why) -> why;
-            case Resolution.Entity(var id) -> new HistoryResult.Entries(entries(id, query));
+            case Resolution.Entity(var id) -> new HistoryResult.Entries(entries(id, query), null);
         };
     }
 

@@ -130,6 +130,7 @@ final class HistoryCommand implements Callable<Integer> {
             query.put("until", timeParser.parse(until).toString());
         }
         var answer = authority.get("/v1/history", query);
+        warnIfExpired(new JsonFieldReader(answer));
         show(answer, true);
         while (follow) {
             Thread.sleep(POLL_INTERVAL);
@@ -137,6 +138,17 @@ final class HistoryCommand implements Callable<Integer> {
             poll(query);
         }
         return ExitCode.DONE.code();
+    }
+
+    private void warnIfExpired(JsonFieldReader answer) {
+        if (!answer.text("expiredUntil").isEmpty()) {
+            var err = spec.commandLine().getErr();
+            err.println(
+                    ("warning: the history is incomplete, because entries up to %s have expired"
+                                    + " (see the setting authority.audit-retention)")
+                            .formatted(answer.time("expiredUntil")));
+            err.flush();
+        }
     }
 
     private void poll(Map<String, String> query) {

@@ -60,6 +60,21 @@ class AuthorityCommandsTest {
     }
 
     @Test
+    void historyWarnsOnlyIfEntriesHaveExpired() throws IOException {
+        assertThat(run("history", "edge1", "edge2")).isZero();
+        assertThat(err.toString()).isEmpty();
+
+        socket.close();
+        var answer =
+                "{\"status\":200,\"body\":{\"entries\":[],\"expiredUntil\":\"2025-06-15T12:00:00Z\"}}";
+        socket =
+                LineServer.open(directory.resolve("node.sock"), LineServer.Handler.of(_ -> answer));
+
+        assertThat(run("history", "edge1", "edge2")).isZero();
+        assertThat(err.toString()).contains("the history is incomplete", "2025-06-1");
+    }
+
+    @Test
     void historyPrintsTableOfEventsAndCauses() {
         assertThat(run("history", "edge1", "edge2")).isZero();
         assertThat(out.toString().lines().toList())

@@ -10,13 +10,13 @@ import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
+import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.HistoryEntry;
 import io.selvedge.actors.entity.EntityKind;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
-import java.util.List;
 import java.util.Locale;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
@@ -59,10 +59,12 @@ final class ApiJson {
      * @param names replaces the node ids in a text with node names
      */
     static JsonNode history(
-            List<HistoryEntry> entries, @Nullable String entity, UnaryOperator<String> names) {
+            HistoryResult.Entries found, @Nullable String entity, UnaryOperator<String> names) {
         var body = MAPPER.createObjectNode().put("entity", entity);
+        var expiredUntil = found.expiredUntil();
+        body.put("expiredUntil", expiredUntil == null ? null : expiredUntil.toString());
         var array = body.putArray("entries");
-        entries.forEach(entry -> array.add(entry(entry, names)));
+        found.entries().forEach(entry -> array.add(entry(entry, names)));
         return body;
     }
 

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.actors.audit.AuditExpired;
 import io.selvedge.actors.audit.AuditTrail;
 import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.AuditUnavailable;
@@ -155,6 +156,8 @@ public final class AuditApi {
         } catch (IllegalArgumentException invalid) {
             return ApiResponse.problem(
                     ApiResponse.BAD_REQUEST, String.valueOf(invalid.getMessage()));
+        } catch (AuditExpired expired) {
+            return ApiResponse.problem(ApiResponse.NOT_FOUND, String.valueOf(expired.getMessage()));
         } catch (AuditUnavailable unavailable) {
             return ApiResponse.problem(
                     ApiResponse.UNAVAILABLE, String.valueOf(unavailable.getMessage()));
@@ -223,7 +226,7 @@ public final class AuditApi {
         var history = new NamedHistory(trail);
         var found = history.query(query);
         return switch (found.result()) {
-            case HistoryResult.Entries(var entries) ->
+            case HistoryResult.Entries entries ->
                     ApiResponse.ok(ApiJson.history(entries, found.entity(), history::withNames));
             case HistoryResult.Unknown(var name, var suggestions) ->
                     notFound(query.kind(), name, suggestions);

@@ -3,9 +3,11 @@
 package io.selvedge.authority;
 
 import io.selvedge.actors.audit.AuditProjections;
+import io.selvedge.actors.audit.AuditRetention;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.JdbcAuditReplay;
 import io.selvedge.actors.audit.JdbcAuditTrail;
+import io.selvedge.actors.audit.JournalPruning;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.ShardedEntities;
 import io.selvedge.actors.persistence.Journal;
@@ -100,6 +102,7 @@ public final class CloudAuthority implements NodeAuthority {
      * @param key the file with the authority's record signing key, which only its owner may be able
      *     to read
      * @param directories the authority's directories, or null if this node does not read manifests
+     * @param retention applies only if this node reads manifests
      */
     public record Parameters(
             String cluster,
@@ -109,7 +112,8 @@ public final class CloudAuthority implements NodeAuthority {
             JournalSettings journal,
             Api api,
             @Nullable AuthorityDirectories directories,
-            CloudNodeDiscoverySources peers) {
+            CloudNodeDiscoverySources peers,
+            AuditRetention retention) {
         /** Creates the parameters for a fabric with a single cloud node. */
         public Parameters(
                 String cluster,
@@ -126,7 +130,8 @@ public final class CloudAuthority implements NodeAuthority {
                     journal,
                     api,
                     directories,
-                    CloudNodeDiscoverySources.of(List.of()));
+                    CloudNodeDiscoverySources.of(List.of()),
+                    AuditRetention.UNLIMITED);
         }
     }
 
@@ -237,6 +242,12 @@ public final class CloudAuthority implements NodeAuthority {
                                             journal,
                                             () -> controller != null && controller.isStarting()))
                             .and(createEndpoints(parameters, tls, audit, journal));
+            if (controller != null) {
+                component =
+                        component.and(
+                                new JournalPruning(
+                                        journal, parameters.retention(), InstantSource.system()));
+            }
             if (status != null) {
                 component =
                         component.and(

@@ -127,7 +127,8 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
                         host.diagnostics(),
                         host.intentListener()),
                 settings.directories(),
-                peers(node.all().getConfig("bootstrap"), cloud));
+                peers(node.all().getConfig("bootstrap"), cloud),
+                settings.retention());
     }
 
     private static CloudNodeDiscoverySources peers(Config settings, CloudNodeLookup cloud) {

@@ -5,6 +5,7 @@ package io.selvedge.console;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.actors.audit.AuditExpired;
 import io.selvedge.actors.audit.AuditUnavailable;
 import io.selvedge.api.RequestUri;
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
@@ -102,6 +103,9 @@ final class ConsoleApi implements AutoCloseable {
                     };
             // The body may be shared with other viewers, so it must not be modified.
             return ConsoleJson.object().putPOJO("now", sources.clock().instant()).setAll(body);
+        } catch (AuditExpired expired) {
+            throw new ConsoleException(
+                    ConsoleException.NOT_FOUND, String.valueOf(expired.getMessage()));
         } catch (AuditUnavailable failed) {
             throw new ConsoleException(
                     ConsoleException.UNAVAILABLE, String.valueOf(failed.getMessage()));
@@ -273,7 +277,7 @@ final class ConsoleApi implements AutoCloseable {
                         : "the fabric had no %s at %s".formatted(subject, state.at()));
     }
 
-    /** Starts a response with a history, or with the reason why the history is unavailable. */
+    /** Starts a response with a history, and with the reason why it is unavailable or incomplete. */
     private ObjectNode withHistory(ConsoleState state, String kind, String name) {
         var body = dated(state);
         body.putArray("history");
@@ -285,7 +289,12 @@ final class ConsoleApi implements AutoCloseable {
         try {
             var until = at == null ? null : at.plusMillis(1);
             var history = history(kind, name, until, DEFAULT_PAGE, state.version());
-            return body.putNull("historyProblem").set("history", history.get("entries"));
+            var expiredUntil = history.path("expiredUntil").textValue();
+            var notice =
+                    expiredUntil == null
+                            ? null
+                            : "reports up to %s have expired".formatted(expiredUntil);
+            return body.put("historyProblem", notice).set("history", history.get("entries"));
         } catch (ConsoleException failed) {
             return body.put("historyProblem", failed.getMessage());
         }
@@ -313,8 +322,10 @@ final class ConsoleApi implements AutoCloseable {
         return histories.get(
                 List.of(line, version),
                 () -> {
-                    var entries = ConsoleJson.body(sources.api().apply(line)).path("entries");
+                    var answer = ConsoleJson.body(sources.api().apply(line));
+                    var entries = answer.path("entries");
                     var body = ConsoleJson.object();
+                    body.put("expiredUntil", answer.path("expiredUntil").textValue());
                     body.putArray("entries").addAll(entries.valueStream().toList().reversed());
                     return body;
                 });

@@ -5,6 +5,7 @@ package io.selvedge.authority;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.selvedge.actors.audit.AuditRetention;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.bootstrap.CloudNodeDiscoverySources;
 import io.selvedge.disk.AtomicFile;
@@ -149,7 +150,8 @@ class BootstrapIT {
                             journal,
                             api,
                             null,
-                            CloudNodeDiscoverySources.of(ALL));
+                            CloudNodeDiscoverySources.of(ALL),
+                            AuditRetention.UNLIMITED);
             var authority =
                     CloudAuthority.open(
                             parts, _ -> CompletableFuture.completedFuture(List.of()), _ -> {});

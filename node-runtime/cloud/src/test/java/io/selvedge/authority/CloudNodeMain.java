@@ -5,6 +5,7 @@ package io.selvedge.authority;
 import akka.actor.ActorSystem;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.selvedge.actors.audit.AuditRetention;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.api.SampleAuditHistory;
 import io.selvedge.authority.files.AuthorityDirectories;
@@ -103,7 +104,8 @@ final class CloudNodeMain {
                                         (_, _) -> {}),
                                 directories(),
                                 new CloudNodeDiscoverySources(
-                                        Map::of, all, home, setting("pod-selector"))),
+                                        Map::of, all, home, setting("pod-selector")),
+                                AuditRetention.UNLIMITED),
                         _ -> CompletableFuture.completedFuture(List.copyOf(storedRecords)),
                         this::publish);
         var manager =

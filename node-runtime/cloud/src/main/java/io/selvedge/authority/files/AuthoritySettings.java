@@ -6,6 +6,7 @@ import static io.selvedge.node.settings.NodeSettings.required;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
+import io.selvedge.actors.audit.AuditRetention;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.files.AuthorityDirectories.ClusterSource;
 import io.selvedge.intent.IntentKind;
@@ -20,11 +21,15 @@ import org.jspecify.annotations.Nullable;
  * reference.conf}.
  *
  * @param journal the location of the authority's journal
+ * @param retention the time after which events are deleted from the journal
  * @param key the file with the authority's record signing key
  * @param directories the authority's directories, or null if this node does not read manifests
  */
 public record AuthoritySettings(
-        JournalSettings journal, Path key, @Nullable AuthorityDirectories directories) {
+        JournalSettings journal,
+        AuditRetention retention,
+        Path key,
+        @Nullable AuthorityDirectories directories) {
     private static final String IN_CLUSTER = "in-cluster";
 
     /**
@@ -42,7 +47,8 @@ public record AuthoritySettings(
                             required(config, "authority.journal"),
                             config.getString("authority.password-file"),
                             node.dataDir());
-            return new AuthoritySettings(journal, key(node, directories), directories);
+            var retention = new AuditRetention(config.getDuration("authority.audit-retention"));
+            return new AuthoritySettings(journal, retention, key(node, directories), directories);
         } catch (ConfigException invalid) {
             throw new IllegalArgumentException("selvedge.node: " + invalid.getMessage(), invalid);
         }

@@ -5,6 +5,7 @@ package io.selvedge.authority.files;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.selvedge.actors.audit.AuditRetention;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.files.AuthorityDirectories.ClusterSource;
 import io.selvedge.intent.IntentKind;
@@ -13,7 +14,9 @@ import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.EnumSet;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,8 +33,22 @@ class AuthoritySettingsTest {
                 .isEqualTo(
                         new AuthoritySettings(
                                 new JournalSettings.H2(Path.of("/d/journal")),
+                                new AuditRetention(Duration.ofDays(400)),
                                 Path.of("/e/authority.key"),
                                 null));
+    }
+
+    @Test
+    void acceptsRetentionOfZeroOrAtLeastOneDay() throws IOException {
+        var setting = "selvedge.node.authority.audit-retention = ";
+        assertThat(load(setting + "0").retention().retainsAll()).isTrue();
+        assertThat(load(setting + "1d").retention().retainsAll()).isFalse();
+        // A number without a unit means milliseconds.
+        for (var invalid : List.of("400", "23h", "-2d")) {
+            assertThatThrownBy(() -> load(setting + invalid))
+                    .hasMessageContaining("audit-retention")
+                    .hasMessageContaining("must be at least one day");
+        }
     }
 
     @Test
