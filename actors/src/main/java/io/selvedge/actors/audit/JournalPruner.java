@@ -64,7 +64,7 @@ final class JournalPruner {
             try (var connection = database.getConnection()) {
                 try {
                     deleted += prune(connection, entity, cutoff);
-                } catch (SQLException | JsonProcessingException | AuditUnavailable failure) {
+                } catch (SQLException | JsonProcessingException | RuntimeException failure) {
                     failed++;
                     problem =
                             Objects.requireNonNullElse(

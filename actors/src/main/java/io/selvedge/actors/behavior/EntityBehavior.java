@@ -8,6 +8,7 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.TimerScheduler;
 import akka.persistence.typed.RecoveryCompleted;
+import akka.persistence.typed.SnapshotCompleted;
 import akka.persistence.typed.javadsl.CommandHandler;
 import akka.persistence.typed.javadsl.Effect;
 import akka.persistence.typed.javadsl.EffectBuilder;
@@ -28,7 +29,6 @@ import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityDecision;
 import io.selvedge.actors.entity.EntityDefinition;
 import io.selvedge.actors.entity.EntityId;
-import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.entity.PolicyEntityIds;
 import io.selvedge.actors.persistence.PersistenceIds;
@@ -50,15 +50,6 @@ import org.jspecify.annotations.Nullable;
 public final class EntityBehavior<C extends EntityCommand, E, S>
         extends EventSourcedBehavior<EntityMessage, E, S> {
     private static final Duration RESEND_INTERVAL = Duration.ofSeconds(10);
-
-    /**
-     * The number of events between snapshots of the Fabric entity. Its state grows with the fabric,
-     * so it is snapshotted less often than other entities.
-     */
-    private static final int FABRIC_SNAPSHOT_EVERY = 1_000;
-
-    private static final int SNAPSHOT_EVERY = 100;
-    private static final int RETAINED_SNAPSHOTS = 2;
 
     /**
      * The maximum size of a batch of commands whose events are persisted in one journal write. No
@@ -145,6 +136,11 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
                             publish(entity.currentRecords(state));
                             resend(state);
                         })
+                .onSignal(
+                        SnapshotCompleted.class,
+                        (state, stored) ->
+                                SnapshotSchedule.deleteObsolete(
+                                        context.getSystem(), state, stored.metadata()))
                 .build();
     }
 
@@ -154,10 +150,18 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
     }
 
     @Override
+    public boolean shouldSnapshot(S state, E event, long sequence) {
+        return sequence % SnapshotSchedule.interval(state) == 0;
+    }
+
+    /** Lets Akka delete the events of an entity that is not audited, after each snapshot. */
+    @Override
     public RetentionCriteria retentionCriteria() {
-        int every = id.kind() == EntityKind.CLUSTER ? FABRIC_SNAPSHOT_EVERY : SNAPSHOT_EVERY;
-        var retention = RetentionCriteria.snapshotEvery(every, RETAINED_SNAPSHOTS);
-        return PolicyEntityIds.isUnaudited(id) ? retention.withDeleteEventsOnSnapshot() : retention;
+        return PolicyEntityIds.isUnaudited(id)
+                ? RetentionCriteria.snapshotEvery(
+                                SnapshotSchedule.MIN_INTERVAL, SnapshotSchedule.RETAINED)
+                        .withDeleteEventsOnSnapshot()
+                : RetentionCriteria.disabled();
     }
 
     /**

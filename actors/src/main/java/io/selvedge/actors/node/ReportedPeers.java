@@ -36,7 +36,11 @@ public record ReportedPeers(
 
     ReportedPeers with(Report.Inventory inventory, ReportOrigin origin) {
         var next = this;
-        for (var peer : had.keySet()) {
+        var after = inventory.after();
+        for (var peer : (after == null ? had : had.tailMap(after, false)).keySet()) {
+            if (!inventory.open() && peer.compareTo(inventory.peers().last()) > 0) {
+                break;
+            }
             if (inventory.lacks(peer)) {
                 next = new ReportedPeers(next.had.minus(peer), next.gone.plus(peer, origin));
             }

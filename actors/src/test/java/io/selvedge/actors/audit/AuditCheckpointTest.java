@@ -64,8 +64,8 @@ class AuditCheckpointTest {
         while (events.size() < EVENTS) {
             int end = random.nextInt(2);
             minutes[end] += random.nextInt(3);
-            var stage = Stage.values()[random.nextInt(Stage.values().length)];
-            var level = HealthChange.Level.values()[random.nextInt(4)];
+            var stage = List.of(Stage.values()).get(random.nextInt(Stage.values().length));
+            var level = List.of(HealthChange.Level.values()).get(random.nextInt(4));
             int backdated = minutes[end] - random.nextInt(3);
             events.add(
                     switch (random.nextInt(3)) {

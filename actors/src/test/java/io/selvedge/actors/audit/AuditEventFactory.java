@@ -23,10 +23,13 @@ import io.selvedge.model.ReportCause;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
@@ -155,6 +158,13 @@ public final class AuditEventFactory {
     AuditEvent forwarded(int node, double minute) {
         var upTo = new ReportId(1, ++reports);
         return toAuditEvent(id(node), new NodeEvent.Told(node(node + 1), upTo), minute);
+    }
+
+    /** Stores a checkpoint that states that a tunnel's reports up to a time have expired. */
+    public static void expire(Connection connection, int one, int other, double minute)
+            throws SQLException {
+        var checkpoint = new AuditCheckpoint(1, minute(minute).toEpochMilli(), 0, new TreeMap<>());
+        new JdbcAuditCheckpoints(connection).save(tunnelId(one, other), checkpoint);
     }
 
     private AuditEvent toAuditEvent(EntityId entity, Object event, double writtenAt) {

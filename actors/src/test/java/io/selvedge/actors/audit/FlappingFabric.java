@@ -16,10 +16,12 @@ import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.LocalEntityClient;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
+import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalBackups;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.actors.persistence.Sql;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.actors.serialization.JournalJacksonModule;
@@ -37,7 +39,9 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -106,7 +110,7 @@ final class FlappingFabric implements AutoCloseable {
                                 now(),
                                 new HybridTimestamp(now().toEpochMilli(), 0),
                                 new Report.Tunnel(
-                                        Subject.parse(subjects.get("node2")),
+                                        Subject.parse(subject("node2")),
                                         direct ? Report.Stage.ESTABLISHED : Report.Stage.RELAYED,
                                         direct ? Report.Way.DIRECT : Report.Way.RELAY,
                                         ReportCause.of("the uplink changed"))));
@@ -115,9 +119,28 @@ final class FlappingFabric implements AutoCloseable {
         }
     }
 
+    private String subject(String name) {
+        return Objects.requireNonNull(subjects.get(name));
+    }
+
+    /** Journals the events of another entity, with snapshots after the last two events. */
+    void write(EntityId entity, List<Object> events) throws SQLException {
+        JournalEventWriter.write(kit, entity, events);
+        try (var connection = journal.reads().getConnection()) {
+            for (int sequence : List.of(events.size() - 1, events.size())) {
+                Sql.update(
+                        connection,
+                        "INSERT INTO snapshot VALUES (?, ?, 0, 0, '', ?, NULL, NULL, NULL)",
+                        PersistenceIds.of(entity).id(),
+                        sequence,
+                        new byte[0]);
+            }
+        }
+    }
+
     private void send(NodeCommand command) {
         var _ =
-                entities.send(new CommandEnvelope(subjects.get("node1"), command))
+                entities.send(new CommandEnvelope(subject("node1"), command))
                         .toCompletableFuture()
                         .join();
     }

@@ -7,8 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.AuditTrail.Query;
+import io.selvedge.actors.authority.SampleJournals;
+import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.persistence.TestJournals;
+import io.selvedge.actors.serialization.EventExamples;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -18,9 +23,12 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -84,7 +92,9 @@ abstract class JournalRetentionContract {
         assertThat(fabric.count("event_journal WHERE persistence_id LIKE 'Cluster%'"))
                 .isEqualTo(fabricEvents);
         var tunnel = history(fabric, "node1|node2", null);
-        var lastExpired = tunnel.entries().getFirst().nodeTime().minus(Duration.ofDays(1));
+        var lastExpired =
+                Instant.ofEpochMilli(tunnel.entries().getFirst().happened().millis())
+                        .minus(Duration.ofDays(1));
         assertThat(tunnel.expiredUntil()).isBefore(recent).isEqualTo(lastExpired);
         assertThat(history(fabric, "node1|node2", recent).expiredUntil()).isNull();
         assertThat(history(fabric, "node2", null).expiredUntil()).isNull();
@@ -156,6 +166,38 @@ abstract class JournalRetentionContract {
                 .isEqualTo(fabric.count("history"));
     }
 
+    @Test
+    void expiresEveryKindOfReportAndOfServiceEventAndNothingElse() throws Exception {
+        var service =
+                SampleJournals.populatedAuthority().history().stream()
+                        .filter(each -> each.entity().kind() == EntityKind.SERVICE)
+                        .map(each -> each.event())
+                        .toList();
+        var node = EventExamples.events().filter(each -> each instanceof NodeEvent).toList();
+        fabric.write(new EntityId(EntityKind.SERVICE, "shop/web"), twice(service));
+        fabric.write(new EntityId(EntityKind.COMMUNITY, "line"), twice(service));
+        fabric.write(new EntityId(EntityKind.NODE, "beijing/n1"), twice(node));
+        fabric.project();
+        var end = Instant.parse("2200-01-01T00:00:00Z");
+        var status = fabric.trail().statusAt(end);
+
+        assertThat(pruner(fabric.journal().reads()).prune(end).problem()).isNull();
+
+        assertThat(history(fabric, "shop/web", null).entries()).hasSize(2);
+        assertThat(history(fabric, "line", null).entries()).hasSize(2 * service.size());
+        assertThat(
+                        history(fabric, "beijing/n1", null).entries().stream()
+                                .filter(entry -> entry.sequence() <= node.size())
+                                .map(HistoryEntry::event))
+                .containsOnly(
+                        "declared", "removed", "granted", "refused", "recovered", "published");
+        assertThat(fabric.trail().statusAt(end)).isEqualTo(status);
+    }
+
+    private static List<Object> twice(List<Object> events) {
+        return Stream.concat(events.stream(), events.stream()).toList();
+    }
+
     private void prune() {
         new JournalPruning(fabric.journal(), RETENTION, InstantSource.fixed(fabric.now()))
                 .prune(fabric.system());
@@ -165,7 +207,8 @@ abstract class JournalRetentionContract {
         return new JournalPruner(database, AuditHandler.mapper(fabric.system()));
     }
 
-    private static HistoryResult.Entries history(FlappingFabric of, String name, Instant since) {
+    private static HistoryResult.Entries history(
+            FlappingFabric of, String name, @Nullable Instant since) {
         var query = new Query(null, name, since, null, 0, AuditTrail.MAX_LIMIT, true);
         return (HistoryResult.Entries) new NamedHistory(of.trail()).query(query).result();
     }

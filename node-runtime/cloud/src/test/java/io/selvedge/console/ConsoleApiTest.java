@@ -204,6 +204,21 @@ class ConsoleApiTest {
     }
 
     @Test
+    void statesThatReportsHaveExpired() throws Exception {
+        try (var connection = console.journal.reads().getConnection()) {
+            AuditEventFactory.expire(connection, 1, 2, 5);
+        }
+
+        assertThat(get("tunnel?a=edge1&b=edge2").path("historyProblem").asText())
+                .isEqualTo("reports up to 2026-11-22T10:05:00Z have expired");
+        assertThat(get("node?name=edge1").path("historyProblem").isNull()).isTrue();
+        get("overview?at=" + minute(5));
+        var early = console.get(login.api() + "overview?at=" + minute(4), login.cookie());
+        assertThat(early.status()).isEqualTo(404);
+        assertThat(early.body()).contains("is no longer known");
+    }
+
+    @Test
     void showsGrantedNodesIfTheDatabaseWasNeverRead() throws Exception {
         console.journal.close();
 
