@@ -23,10 +23,10 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -195,7 +195,7 @@ abstract class JournalRetentionContract {
     }
 
     private static List<Object> twice(List<Object> events) {
-        return Stream.concat(events.stream(), events.stream()).toList();
+        return Collections.nCopies(2, events).stream().flatMap(List::stream).toList();
     }
 
     private void prune() {
