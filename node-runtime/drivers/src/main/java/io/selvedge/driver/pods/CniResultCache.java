@@ -63,7 +63,7 @@ public record CniResultCache(Path directory) {
             // is cached.
             var devices =
                     Files.readAllLines(DEVICES).stream()
-                            .map(line -> line.replaceFirst(":.*", "").strip())
+                            .map(line -> line.split(":", 2)[0].strip())
                             .collect(Collectors.toSet());
             for (var cached : results) {
                 var id = String.valueOf(cached.get("containerId"));
