@@ -78,6 +78,9 @@ public final class AkkaClusterManager implements AutoCloseable {
      */
     private static final Duration FAST_GOSSIP_DURATION = Duration.ofSeconds(10);
 
+    /** The time without a membership change after which a single cloud node stops gossiping. */
+    private static final Duration IDLE_GOSSIP_AFTER = Duration.ofSeconds(30);
+
     /** The factor by which an edge polls less often while its membership is stable. */
     private static final int IDLE_POLL_FACTOR = 5;
 
@@ -432,8 +435,7 @@ public final class AkkaClusterManager implements AutoCloseable {
     }
 
     private void pollAsCloudNode(RunningActorSystem current) {
-        // All gossip of a single cloud node goes to edges, and no failover depends on it.
-        mailboxes.skipExtraGossip(isStable() && current.isOnlyLocalMember());
+
         // Retry periodically, because the result of mayForm() changes over time.
         if (System.nanoTime() - lastJoinNanos > JOIN_RETRY_INTERVAL.toNanos()) {
             join();
@@ -454,6 +456,12 @@ public final class AkkaClusterManager implements AutoCloseable {
             lastClusterState = state;
             changedNanos = System.nanoTime();
         }
+        // All gossip of a single cloud node goes to edges, which also gossip to it.
+        mailboxes.skipGossip(
+                settings.isCloud()
+                        && System.nanoTime() - changedNanos > IDLE_GOSSIP_AFTER.toNanos()
+                        && current.isOnlyLocalMember()
+                        && current.areAllMembersUp());
         if ((settings.isCloud() || !current.isUp()) && current.isConverging() && !isStable()) {
             current.gossipNow();
             fastGossip = true;

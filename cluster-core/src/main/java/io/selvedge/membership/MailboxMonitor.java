@@ -28,7 +28,7 @@ public final class MailboxMonitor extends Setup {
     private final LongAdder dropped = new LongAdder();
     private final JoinRateLimiter joinLimiter = new JoinRateLimiter();
     private final Consumer<String> onOverflow;
-    private volatile boolean skipExtraGossip;
+    private volatile boolean skipGossip;
 
     /**
      * Creates a monitor with all counters at zero.
@@ -75,17 +75,15 @@ public final class MailboxMonitor extends Setup {
         return joinLimiter;
     }
 
-    /**
-     * Sets whether Akka's two extra gossip rounds per interval are skipped. With several data
-     * centers, Akka runs them even while nothing changes.
-     */
-    void skipExtraGossip(boolean skip) {
-        skipExtraGossip = skip;
+    /** Sets whether this node skips its own rounds of Akka gossip. It still answers other nodes. */
+    void skipGossip(boolean skip) {
+        skipGossip = skip;
     }
 
     boolean isRateLimited(Envelope envelope) {
-        if (envelope.message() instanceof InternalClusterAction.GossipSpeedupTick$) {
-            return skipExtraGossip;
+        if (envelope.message() instanceof InternalClusterAction.GossipTick$
+                || envelope.message() instanceof InternalClusterAction.GossipSpeedupTick$) {
+            return skipGossip;
         }
         return envelope.message() instanceof InternalClusterAction.InitJoin
                 && !joinLimiter.allows(envelope.sender().path().address(), System.nanoTime());

@@ -104,6 +104,10 @@ record RunningActorSystem(ActorSystem<?> system, Cluster cluster, long startNano
         return localMembers().anyMatch(member -> !member.status().equals(MemberStatus.up()));
     }
 
+    boolean areAllMembersUp() {
+        return members().allMatch(member -> member.status().equals(MemberStatus.up()));
+    }
+
     /** Returns whether this node is the only member of its data center. */
     boolean isOnlyLocalMember() {
         return localMembers().count() == 1;

@@ -21,15 +21,16 @@ class MailboxMonitorTest {
     private final MailboxMonitor mailboxes = new MailboxMonitor(overflowed::add);
 
     @Test
-    void skipsOnlyExtraGossipRoundsOnRequest() {
+    void skipsGossipRoundsOnRequest() {
         var extra = new Envelope(InternalClusterAction.GossipSpeedupTick$.MODULE$, null);
         var regular = new Envelope(InternalClusterAction.GossipTick$.MODULE$, null);
         assertThat(mailboxes.isRateLimited(extra)).isFalse();
 
-        mailboxes.skipExtraGossip(true);
+        mailboxes.skipGossip(true);
 
         assertThat(mailboxes.isRateLimited(extra)).isTrue();
-        assertThat(mailboxes.isRateLimited(regular)).isFalse();
+        assertThat(mailboxes.isRateLimited(regular)).isTrue();
+        assertThat(mailboxes.isRateLimited(new Envelope("other", null))).isFalse();
     }
 
     @Test

@@ -219,6 +219,9 @@ final class GossipNeighbours {
             int max,
             Set<GossipNeighbour> selected,
             GossipEffects effects) {
+        if (queue.isEmpty()) {
+            return;
+        }
         var first = queue.stream().filter(each -> each.mayPoll(effects.tick)).limit(max).toList();
         first.forEach(queue::remove);
         queue.addAll(first);

@@ -12,7 +12,6 @@ import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.driver.ip.PathRouteDriver;
 import io.selvedge.driver.ip.ProbeNamespace;
-import io.selvedge.driver.nft.BootFilter;
 import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.HostNatRulesDriver;
 import io.selvedge.driver.nft.NftBlockedPorts;
@@ -115,9 +114,8 @@ record NodeWiring(
         var stages = new ArrayList<ReconcileStage<?>>();
         stages.add(ReconcileStage.protective("routes", ip, Plan::ip));
         stages.add(ReconcileStage.protective("filter", nft, Plan::filter));
-        stages.add(
-                ReconcileStage.dependent(
-                        "boot-filter", new BootFilterDriver(settings.dataDir()), BootFilter::of));
+        var bootFilter = new BootFilterDriver(settings.dataDir());
+        stages.add(ReconcileStage.dependent("boot-filter", bootFilter, bootFilter::desired));
         stages.add(ReconcileStage.dependent("cni", cni, Plan::cni));
         stages.add(
                 ReconcileStage.dependent(

@@ -6,11 +6,16 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.Driver;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.plan.HostResourceDiff;
+import io.selvedge.plan.Plan;
+import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /** Reconciles the nftables file that the host loads at boot, before any network or pod is up. */
 public final class BootFilterDriver implements Driver<BootFilter> {
@@ -24,9 +29,21 @@ public final class BootFilterDriver implements Driver<BootFilter> {
     private static final int MAX_FILE_BYTES = 16 << 20;
 
     private final Path file;
+    private @Nullable Object renderedFrom;
+    private SortedMap<String, PlannedResource<BootFilter>> rendered = new TreeMap<>();
 
     public BootFilterDriver(Path dataDir) {
         this.file = dataDir.resolve(FILE);
+    }
+
+    /** Returns {@link BootFilter#of}, which is rendered again only if the filter has changed. */
+    @SuppressWarnings("ReferenceEquality") // an unchanged plan has the same map
+    public SortedMap<String, PlannedResource<BootFilter>> desired(Plan plan) {
+        if (plan.filter() != renderedFrom) {
+            rendered = BootFilter.of(plan);
+            renderedFrom = plan.filter();
+        }
+        return rendered;
     }
 
     @Override

@@ -13,6 +13,7 @@ import io.selvedge.plan.service.PodDnsPath;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.channels.DatagramChannel;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -65,6 +66,9 @@ public final class DnsFallbackController implements AutoCloseable {
 
     /** Whether the previous agent's last heartbeat has been read, and may be overwritten. */
     private volatile boolean previousStateRead;
+
+    /** Guarded by {@link #servingSince}, and unused once the worker has been shut down. */
+    private @Nullable DatagramChannel heartbeatSocket;
 
     private volatile @Nullable DnsFallbackPlan desired;
     private @Nullable ServiceDnsSnapshot facts;
@@ -246,7 +250,10 @@ public final class DnsFallbackController implements AutoCloseable {
             servingSince.complete(System.nanoTime());
             try {
                 if (previousStateRead && !worker.isShutdown()) {
-                    DnsFallbackTable.sendHeartbeat();
+                    if (heartbeatSocket == null) {
+                        heartbeatSocket = DnsFallbackTable.openSignalSocket();
+                    }
+                    DnsFallbackTable.sendHeartbeat(heartbeatSocket);
                 }
             } catch (IOException failed) {
                 LOG.debug("failed to send a DNS heartbeat", failed);
@@ -264,7 +271,7 @@ public final class DnsFallbackController implements AutoCloseable {
             var _ = worker.shutdownNow();
         }
         if (servingSince.isDone()) {
-            try {
+            try (var _ = heartbeatSocket) {
                 DnsFallbackTable.sendStop();
             } catch (IOException failed) {
                 LOG.warn("failed to signal the stop of the DNS server: {}", failed.getMessage());

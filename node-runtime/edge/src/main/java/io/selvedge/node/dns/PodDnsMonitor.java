@@ -129,8 +129,13 @@ public final class PodDnsMonitor implements AutoCloseable {
                     applyRules(path);
                     probeIfDue(path);
                 }
-                Thread.sleep(MIN_PAUSE_MILLIS);
-                var _ = wakeUps.tryAcquire(probeDue - now(), TimeUnit.MILLISECONDS);
+                long pauseUntil = now() + MIN_PAUSE_MILLIS;
+                var _ =
+                        wakeUps.tryAcquire(
+                                Math.max(probeDue, pauseUntil) - now(), TimeUnit.MILLISECONDS);
+                if (now() < pauseUntil) {
+                    Thread.sleep(Duration.ofMillis(pauseUntil - now()));
+                }
                 var _ = wakeUps.drainPermits();
             }
         } catch (InterruptedException closed) {

@@ -57,6 +57,12 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private static final Duration TICK = Duration.ofSeconds(1);
 
     /**
+     * The time between two evaluations while the actor is idle. Every event that can change the
+     * result ends the idle state.
+     */
+    private static final long IDLE_EVALUATION_MILLIS = 20_000;
+
+    /**
      * The delay before health is re-evaluated after a reply on a path that was not healthy, so that
      * a recovery is reported quickly.
      */
@@ -168,6 +174,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private Set<IpAddress> throttled = Set.of();
 
     private @Nullable Plan plan;
+    private long evaluatedAt;
     private Map<IpAddress, IpAddress> connectors = Map.of();
     private @Nullable NodeInput lastConnectorReport;
     private @Nullable NodeInput lastRelayReport;
@@ -291,14 +298,17 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         boolean wasHealthy =
                 history.of(answer.address(), nowMillis()).health() == PathHealth.HEALTHY;
         history.answered(answer.address(), nowMillis());
+        int distance = latencies.of(answer.address());
         // Probe faster to confirm a latency change, unless the host is overloaded (which inflates
         // round-trip times) or has no services that use the latency.
         if (!deps.busy().getAsBoolean()
                 && latencies.answered(answer.address(), answer.millis(), nowMillis())
                 && deps.statusRegistry().serviceState().locality() != null) {
-            ticker.wake();
             probers.values()
                     .forEach(prober -> prober.probeFast(new TreeSet<>(Set.of(answer.address()))));
+        }
+        if (!wasHealthy || distance != latencies.of(answer.address())) {
+            ticker.wake();
         }
         reportConnector(answer.address(), true);
         if (!wasHealthy && plan != null && plan.peers().size() <= IMMEDIATE_MAX_PEERS) {
@@ -371,6 +381,12 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         if (current == null) {
             return this;
         }
+        if (ticker.isSlow() && !isEvaluationDue()) {
+            deps.hostChecks().tick(current);
+            ticker.endTick(areHostChecksIdle());
+            return this;
+        }
+        evaluatedAt = nowMillis();
         if (!throttled.equals(deps.statusRegistry().throttled().peers())) {
             throttled = deps.statusRegistry().throttled().peers();
             onPlanApplied(new PlanApplied(current));
@@ -414,8 +430,20 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                 own.health() == PathHealth.HEALTHY
                         && healths.values().stream()
                                 .allMatch(each -> each.health() == PathHealth.HEALTHY)
-                        && deps.hostChecks().isIdleFor(AdaptiveTicker.IDLE_INTERVAL.toMillis()));
+                        && areHostChecksIdle());
         return this;
+    }
+
+    private boolean isEvaluationDue() {
+        long now = nowMillis();
+        return now - evaluatedAt >= IDLE_EVALUATION_MILLIS
+                || tcpUdpProbe.hasOutdatedResult(now)
+                || deps.statusRegistry().paths().peers().values().stream()
+                        .anyMatch(path -> pathMtus.isDue(path, now));
+    }
+
+    private boolean areHostChecksIdle() {
+        return deps.hostChecks().isIdleFor(AdaptiveTicker.IDLE_INTERVAL.toMillis());
     }
 
     private void reportPeers(Plan current, Map<String, PeerHealth> healths) {

@@ -116,6 +116,16 @@ final class TcpUdpProbe {
         return Stream.concat(retries.stream(), others).limit(BATCH_SIZE).toList();
     }
 
+    /** Returns whether an address that was checked before is due for another check. */
+    boolean hasOutdatedResult(long now) {
+        for (var result : results.values()) {
+            if (isOutdated(result, now)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     private boolean isOutdated(CheckResult last, long now) {
         return last.isOutdated(now) || last.at() <= invalidatedAt;
     }

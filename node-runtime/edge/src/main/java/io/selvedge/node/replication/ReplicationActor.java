@@ -180,6 +180,9 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     private @Nullable GossipSocket controlSocket;
     private int ticks;
 
+    /** The result of {@link #cloudContacts()}, or null if the view has changed since. */
+    private @Nullable List<Subject> cloudContacts;
+
     private ReplicationActor(
             ActorContext<Command> context,
             TimerScheduler<Command> timers,
@@ -568,6 +571,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     }
 
     private void onViewChanged(View view) {
+        cloudContacts = null;
         var delay = debouncer.delay(view.grants().size(), MonotonicClock.nowMillis());
         if (delay.isZero()) {
             publishView(view);
@@ -604,7 +608,10 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     }
 
     private boolean isCloudReachable(Instant now) {
-        return cloudContacts().stream()
+        if (cloudContacts == null) {
+            cloudContacts = cloudContacts();
+        }
+        return cloudContacts.stream()
                 .anyMatch(each -> replica.wasSeenWithin(REACHABLE_WINDOW, each, now));
     }
 

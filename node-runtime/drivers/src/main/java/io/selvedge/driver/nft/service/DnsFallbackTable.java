@@ -89,16 +89,31 @@ public final class DnsFallbackTable {
         signal(HEARTBEAT_PORT);
     }
 
+    /** Like {@link #sendHeartbeat()}, but reuses a socket from {@link #openSignalSocket}. */
+    public static void sendHeartbeat(DatagramChannel socket) throws IOException {
+        signal(socket, HEARTBEAT_PORT);
+    }
+
+    /** Opens a socket for heartbeats, which the caller must close. */
+    public static DatagramChannel openSignalSocket() throws IOException {
+        var socket = DatagramChannel.open(StandardProtocolFamily.INET);
+        socket.configureBlocking(false);
+        return socket;
+    }
+
     /** Signals a clean stop. New queries are redirected, although the socket is still open. */
     public static void sendStop() throws IOException {
         signal(STOP_PORT);
     }
 
     private static void signal(int port) throws IOException {
-        try (var channel = DatagramChannel.open(StandardProtocolFamily.INET)) {
-            channel.configureBlocking(false);
-            channel.send(ByteBuffer.allocate(1), new InetSocketAddress(SIGNAL_ADDRESS, port));
+        try (var socket = openSignalSocket()) {
+            signal(socket, port);
         }
+    }
+
+    private static void signal(DatagramChannel socket, int port) throws IOException {
+        socket.send(ByteBuffer.allocate(1), new InetSocketAddress(SIGNAL_ADDRESS, port));
     }
 
     /**
