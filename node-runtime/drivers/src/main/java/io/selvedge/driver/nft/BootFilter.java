@@ -5,6 +5,7 @@ package io.selvedge.driver.nft;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Digests;
 import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.plan.FilterResource.FixedRules;
 import io.selvedge.plan.FilterResource.OwnPods;
@@ -14,6 +15,7 @@ import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -31,14 +33,19 @@ public record BootFilter(String script) implements HostResource {
      * this node's own grant.
      */
     private static final List<String> BASE_KEY_PREFIXES =
-            List.of("cluster ", "fabric ", "lan ", "own ", "remote ", "services ", "underlay ");
+            List.of("cluster ", "fabric ", "lan ", "own ", "remote ", "services ", "skeleton ", "underlay ");
 
     /**
      * Derives the boot filter from a plan. Returns an empty map if the plan has no packet filter.
      */
     public static SortedMap<String, PlannedResource<BootFilter>> of(Plan plan) {
+        return of(inputs(plan));
+    }
+
+    /** Returns the planned resources that determine the boot filter. */
+    static List<PlannedResource<FilterResource>> inputs(Plan plan) {
         var filter = plan.filter();
-        var elements = new TreeSet<NftFilterElement>();
+        var inputs = new ArrayList<PlannedResource<FilterResource>>();
         var own = new ArrayList<Cidr>();
         for (var planned : PersistentSortedMap.withPrefix(filter, "own ").values()) {
             if (planned.resource() instanceof OwnPods(var cidr)) {
@@ -48,18 +55,22 @@ public record BootFilter(String script) implements HostResource {
         for (var from : own) {
             own.stream()
                     .filter(to -> to.isV6() == from.isV6())
-                    .map(to -> new AllowedPair(from, to))
-                    .filter(pair -> filter.containsKey(pair.key()))
-                    .flatMap(NftFilterElement::of)
-                    .forEach(elements::add);
+                    .map(to -> filter.get(new AllowedPair(from, to).key()))
+                    .filter(Objects::nonNull)
+                    .forEach(inputs::add);
         }
         for (var kind : BASE_KEY_PREFIXES) {
-            PersistentSortedMap.withPrefix(filter, kind)
-                    .values()
-                    .forEach(each -> NftFilterElement.of(each.resource()).forEach(elements::add));
+            inputs.addAll(PersistentSortedMap.withPrefix(filter, kind).values());
         }
+        return inputs;
+    }
+
+    static SortedMap<String, PlannedResource<BootFilter>> of(
+            List<PlannedResource<FilterResource>> inputs) {
+        var elements = new TreeSet<NftFilterElement>();
+        inputs.forEach(each -> NftFilterElement.of(each.resource()).forEach(elements::add));
         var boot = new TreeMap<String, PlannedResource<BootFilter>>();
-        for (var planned : filter.tailMap("skeleton ").values()) {
+        for (var planned : inputs) {
             if (planned.resource() instanceof FixedRules skeleton) {
                 // The overlay does not exist at boot, and the host's nft may be too old for its
                 // sets.
@@ -70,7 +81,6 @@ public record BootFilter(String script) implements HostResource {
                                 "the host fails closed from boot", planned.reason().records());
                 boot.put(rules.key(), new PlannedResource<>(rules, reason));
             }
-            break;
         }
         return boot;
     }

@@ -5,17 +5,18 @@ package io.selvedge.driver.nft;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.Driver;
 import io.selvedge.file.BoundedFileReader;
+import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /** Reconciles the nftables file that the host loads at boot, before any network or pod is up. */
 public final class BootFilterDriver implements Driver<BootFilter> {
@@ -29,21 +30,24 @@ public final class BootFilterDriver implements Driver<BootFilter> {
     private static final int MAX_FILE_BYTES = 16 << 20;
 
     private final Path file;
-    private @Nullable Object renderedFrom;
-    private SortedMap<String, PlannedResource<BootFilter>> rendered = new TreeMap<>();
+    private List<PlannedResource<FilterResource>> inputs = List.of();
+    private SortedMap<String, PlannedResource<BootFilter>> desired = new TreeMap<>();
 
     public BootFilterDriver(Path dataDir) {
         this.file = dataDir.resolve(FILE);
     }
 
-    /** Returns {@link BootFilter#of}, which is rendered again only if the filter has changed. */
-    @SuppressWarnings("ReferenceEquality") // an unchanged plan has the same map
+    /**
+     * Returns {@link BootFilter#of(Plan)}. The script is rendered again only if its inputs have
+     * changed, which they do not when peers come and go.
+     */
     public SortedMap<String, PlannedResource<BootFilter>> desired(Plan plan) {
-        if (plan.filter() != renderedFrom) {
-            rendered = BootFilter.of(plan);
-            renderedFrom = plan.filter();
+        var latest = BootFilter.inputs(plan);
+        if (!latest.equals(inputs)) {
+            desired = BootFilter.of(latest);
+            inputs = latest;
         }
-        return rendered;
+        return desired;
     }
 
     @Override
@@ -55,7 +59,10 @@ public final class BootFilterDriver implements Driver<BootFilter> {
     public SortedSet<String> observe() throws IOException {
         var keys = new TreeSet<String>();
         if (Files.exists(file)) {
-            keys.add(new BootFilter(BoundedFileReader.head(file, MAX_FILE_BYTES)).key());
+            var found = new BootFilter(BoundedFileReader.head(file, MAX_FILE_BYTES));
+            var planned = desired.firstEntry();
+            boolean known = planned != null && planned.getValue().resource().equals(found);
+            keys.add(known ? planned.getKey() : found.key());
         }
         return keys;
     }
