@@ -57,10 +57,14 @@ public final class KernelMonitor implements AutoCloseable {
      */
     private static final String FILTER_TABLE = "selvedge";
 
+    /** The tables of the packet filter and of the NAT rules for node addresses. */
+    private static final Set<String> RECONCILED_TABLES = Set.of(FILTER_TABLE, FILTER_TABLE + "-hosts");
+
     private final RoutingEvents routingEvents;
     private final RoutingEvents.RoutingListener routingListener = new RoutingHandler();
-    private final NetlinkSubscription routing = new NetlinkSubscription();
-    private final NetlinkSubscription nftables = new NetlinkSubscription();
+    private final NetlinkSubscription routing = new NetlinkSubscription(_ -> true);
+    private final NetlinkSubscription nftables =
+            new NetlinkSubscription(events -> NftEvent.mentions(events, RECONCILED_TABLES));
     private volatile @Nullable Poller poller;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> foreignListeners = new CopyOnWriteArrayList<>();
@@ -147,7 +151,10 @@ public final class KernelMonitor implements AutoCloseable {
         return routing.revision();
     }
 
-    /** Returns a number like {@link #routingRevision} for the transactions of nftables. */
+    /**
+     * Returns a number like {@link #routingRevision} for the nftables tables {@code selvedge} and
+     * {@code selvedge-hosts}.
+     */
     public long nftablesRevision() {
         return nftables.revision();
     }
@@ -355,7 +362,7 @@ public final class KernelMonitor implements AutoCloseable {
                     onEvent(
                             event.kind() == NftEvent.Kind.RULES_DELETED
                                     && !table.startsWith(FILTER_TABLE),
-                            table.equals(FILTER_TABLE) || table.equals(FILTER_TABLE + "-hosts"));
+                            RECONCILED_TABLES.contains(table));
             case QUOTA_DEPLETED -> quotaListeners.getOrDefault(table, () -> {}).run();
         }
     }

@@ -5,15 +5,22 @@ package io.selvedge.driver.ip;
 import io.selvedge.driver.netlink.Netlink;
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** One netlink socket that receives events, and a count of its datagrams. Thread-safe. */
 final class NetlinkSubscription {
+    private final Predicate<ByteBuffer> isCounted;
     private @Nullable Netlink socket;
     private long revision;
 
     /** Whether events were lost since the socket was last empty. */
     private boolean overflowed;
+
+    /** Creates a subscription whose revision may ignore the datagrams that fail a test. */
+    NetlinkSubscription(Predicate<ByteBuffer> isCounted) {
+        this.isCounted = isCounted;
+    }
 
     synchronized void attach(@Nullable Netlink opened) {
         socket = opened;
@@ -27,8 +34,8 @@ final class NetlinkSubscription {
 
     /** Reads a datagram from a readable socket. Returns null if events were lost. */
     synchronized @Nullable ByteBuffer next() {
-        revision++;
         var datagram = Objects.requireNonNull(socket).next();
+        revision += datagram == null || isCounted.test(datagram) ? 1 : 0;
         overflowed |= datagram == null;
         return datagram;
     }

@@ -6,6 +6,7 @@ import io.selvedge.driver.netlink.NetlinkMessage;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +49,12 @@ record NftEvent(Kind kind, String table, int sender) {
             }
         }
         return events;
+    }
+
+    /** Returns whether a datagram has a message of any type about one of the tables. */
+    static boolean mentions(ByteBuffer datagram, Set<String> tables) {
+        return NetlinkMessage.all(datagram).stream()
+                .anyMatch(message -> tables.contains(message.get(TABLE_ATTRIBUTE).text()));
     }
 
     /** Returns whether a message has the type NFT_MSG_DELRULE. */

@@ -40,9 +40,9 @@ public final class HostNatRulesDriver implements Driver<NodeAddressNatRules> {
     }
 
     /**
-     * Creates a driver that lists the table again only after a transaction.
+     * Creates a driver that lists the table again only after it has changed.
      *
-     * @param revision changes with every nftables transaction, as {@link KernelReadCache} requires
+     * @param revision changes with the table, as {@link KernelReadCache} requires
      */
     public HostNatRulesDriver(CommandRunner commands, Path dataDir, LongSupplier revision) {
         this.digest = new KernelReadCache<>(revision);

@@ -61,9 +61,9 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
     }
 
     /**
-     * Creates a driver that lists the table again only after a transaction.
+     * Creates a driver that lists the table again only after it has changed.
      *
-     * @param revision changes with every nftables transaction, as {@link KernelReadCache} requires
+     * @param revision changes with the table, as {@link KernelReadCache} requires
      */
     public NftDriver(CommandRunner commands, Path stateDir, LongSupplier revision) {
         this.listing = new KernelReadCache<>(revision);

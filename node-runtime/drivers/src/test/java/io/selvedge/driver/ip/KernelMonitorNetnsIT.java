@@ -120,6 +120,12 @@ class KernelMonitorNetnsIT {
                 assertThat(nft.read()).isEmpty();
                 firstPass = pass == 0 ? Files.size(starts) : firstPass;
             }
+            var otherTable = new CompletableFuture<Boolean>();
+            kernel.onTableChange("other", _ -> otherTable.complete(true));
+            node.exec("nft add table ip other");
+            await().until(otherTable::isDone);
+            awaitIdle(kernel);
+            assertThat(nft.observe()).isNotEmpty();
             assertThat(starts).isNotEmptyFile().hasSize(firstPass);
 
             node.exec("sysctl -qw net.ipv4.conf.lo.arp_ignore=2");
