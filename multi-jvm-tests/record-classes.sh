@@ -14,7 +14,7 @@ trap 'lab down; rm -rf "$work"' EXIT
 record() { # OPTION...: the options of 'lab up'
   # A JVM with a class archive would list the archive's content instead of what it uses.
   _JAVA_OPTIONS="-Xshare:off -XX:DumpLoadedClassList=$work/%p.list" lab up -f examples/demo --timeout 10m "$@"
-  lab apply -f examples/services
+  [ "${1-}" = --kubernetes ] || lab apply -f examples/services # Kubernetes has a Service of its own
   sleep 60 # for the Akka cluster and the periodic checks
   lab down
 }
