@@ -74,10 +74,8 @@ public final class DeadlineScheduler extends AbstractScheduler implements Closea
             ExecutionContext executor) {
         var timer = new Timer(task, executor, true);
         long wait = untilTick(nanos(delay));
-        return timer.start(
-                () ->
-                        thread.scheduleAtFixedRate(
-                                timer, wait, nanos(interval), TimeUnit.NANOSECONDS));
+        return timer.start(() ->
+                thread.scheduleAtFixedRate(timer, wait, nanos(interval), TimeUnit.NANOSECONDS));
     }
 
     private static long nanos(FiniteDuration duration) {

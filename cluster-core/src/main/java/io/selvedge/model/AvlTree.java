@@ -11,8 +11,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The immutable, balanced search tree of {@link PersistentSortedMap}. The empty tree is null. A tree
- * is also the map entry at its root. An operation that changes nothing returns its argument.
+ * The immutable, balanced search tree of {@link PersistentSortedMap}. The empty tree is null. A
+ * tree is also the map entry at its root. An operation that changes nothing returns its argument.
  */
 @SuppressWarnings("ReferenceEquality") // versions share their unchanged subtrees
 final class AvlTree<K extends Comparable<? super K>, V> implements Map.Entry<K, V> {

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the keys of a map by the terms that their values contain, such as the Communities that list
- * a node. Each query names a version of the map, and first indexes the entries in which that version
- * differs from the version of the previous query. Not thread-safe.
+ * a node. Each query names a version of the map, and first indexes the entries in which that
+ * version differs from the version of the previous query. Not thread-safe.
  *
  * @param <T> the type of the terms
  * @param <V> the type of the map's values

@@ -45,8 +45,8 @@ public final class PersistentSortedMap<K extends Comparable<? super K>, V> exten
     }
 
     /**
-     * Returns the map with one key set, or removed if the value is null. Returns this map if the key
-     * already has the identical value.
+     * Returns the map with one key set, or removed if the value is null. Returns this map if the
+     * key already has the identical value.
      */
     public PersistentSortedMap<K, V> with(K key, @Nullable V value) {
         return withRoot(AvlTree.with(root, key, value));

@@ -172,7 +172,8 @@ final class ClusterSetResources {
         if (!families.isEmpty()) {
             var reason = new PlanReason("is in a shared Community", home.records());
             addOverlay(reason);
-            in.connectors().values()
+            in.connectors()
+                    .values()
                     .forEach(grant ->
                             allowSender(grant.payload().fabricAddress(), ANY_SOURCE, reason));
         }

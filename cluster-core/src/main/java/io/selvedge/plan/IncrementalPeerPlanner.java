@@ -32,8 +32,8 @@ final class IncrementalPeerPlanner {
     private final HostNetworkSettings config;
     private final Map<Subject, CachedPeer> cache = new HashMap<>();
     private PersistentSortedMap<Subject, PeerPlan> plans = PersistentSortedMap.empty();
-    private final Map<Daemon, PersistentSortedMap<String, PlannedResource<IpsecResource>>> resources =
-            new EnumMap<>(Daemon.class);
+    private final Map<Daemon, PersistentSortedMap<String, PlannedResource<IpsecResource>>>
+            resources = new EnumMap<>(Daemon.class);
     private @Nullable Trusted<NodeGrant> own;
     private @Nullable Trusted<FabricSettings> settings;
 

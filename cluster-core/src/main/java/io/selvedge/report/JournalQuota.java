@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Rate-limits the reports that one node may write to the authority's journal. Reports above the
- * limit wait in the node's outbox. The quota is measured in reports, because each report
- * adds a journal event and audit rows. Not thread-safe.
+ * limit wait in the node's outbox. The quota is measured in reports, because each report adds a
+ * journal event and audit rows. Not thread-safe.
  */
 public final class JournalQuota {
     /** The fixed cost of committing one message to the journal, in reports. */

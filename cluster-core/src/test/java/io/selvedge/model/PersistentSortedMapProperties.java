@@ -41,7 +41,8 @@ class PersistentSortedMapProperties {
             assertThat(IntStream.range(0, map.size()).mapToObj(map::valueAt).toList())
                     .isEqualTo(List.copyOf(expected.values()));
             assertThat(map.get(key)).isEqualTo(value);
-            assertThat(PersistentSortedMap.withPrefix(map, "2")).isEqualTo(expected.subMap("2", "3"));
+            assertThat(PersistentSortedMap.withPrefix(map, "2"))
+                    .isEqualTo(expected.subMap("2", "3"));
             assertThat(map.headMap(key)).isEqualTo(expected.headMap(key));
             assertThat(map.tailMap(key)).isEqualTo(expected.tailMap(key));
             assertThat(map.floorEntry(key)).isEqualTo(expected.floorEntry(key));

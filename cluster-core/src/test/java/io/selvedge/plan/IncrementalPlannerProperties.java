@@ -73,7 +73,8 @@ class IncrementalPlannerProperties {
             @ForAll @IntRange(max = 2) int number) {
         var cluster = CLUSTERS.get(number);
         var view = JOINED.get(number);
-        assertEqualsPlanFromScratch(cluster.keys().subject(node), view, localRecords(view), 5, seed);
+        assertEqualsPlanFromScratch(
+                cluster.keys().subject(node), view, localRecords(view), 5, seed);
     }
 
     /** Returns a fabric with the connectors 0 and 2, and the cloud agent 1. */

@@ -45,8 +45,8 @@ record AuditCheckpoint(long sequence, long millis, int tick, SortedMap<String, V
     }
 
     /**
-     * Returns the checkpoint after one more event has expired. Each part gets the last interval that
-     * {@link JdbcAuditFactStore} stores for the same events.
+     * Returns the checkpoint after one more event has expired. Each part gets the last interval
+     * that {@link JdbcAuditFactStore} stores for the same events.
      */
     AuditCheckpoint plus(AuditEvent event) {
         var next = new TreeMap<>(parts);

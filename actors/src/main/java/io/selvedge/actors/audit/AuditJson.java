@@ -8,8 +8,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.model.ReportCause;
 
 /**
- * Converts {@link AuditFact}, {@link ReportCause} and {@link AuditCheckpoint} values to and from the
- * JSON that is stored in the database.
+ * Converts {@link AuditFact}, {@link ReportCause} and {@link AuditCheckpoint} values to and from
+ * the JSON that is stored in the database.
  */
 final class AuditJson {
     private static final ObjectMapper MAPPER =

@@ -133,8 +133,8 @@ final class JournalPruner {
 
     /**
      * Returns the sequence number from which on an entity's events must be retained. An entity that
-     * is recovering may have loaded the snapshot before the latest one, and the projection continues
-     * after the last entry of the history.
+     * is recovering may have loaded the snapshot before the latest one, and the projection
+     * continues after the last entry of the history.
      */
     private static long firstNeededEvent(Connection connection, EntityId entity)
             throws SQLException {

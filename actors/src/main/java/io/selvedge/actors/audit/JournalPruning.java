@@ -12,7 +12,9 @@ import java.time.InstantSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The Akka cluster component that applies an {@link AuditRetention} to the journal periodically. */
+/**
+ * The Akka cluster component that applies an {@link AuditRetention} to the journal periodically.
+ */
 public final class JournalPruning implements ClusterComponent {
     private static final Logger LOG = LoggerFactory.getLogger(JournalPruning.class);
 

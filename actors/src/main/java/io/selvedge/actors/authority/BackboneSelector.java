@@ -96,7 +96,8 @@ public final class BackboneSelector {
             var after = candidate(now.get(name));
             if (before != null && !before.equals(after)) {
                 edgesBySite.computeIfPresent(
-                        before.site(), (_, all) -> all.remove(before) && all.isEmpty() ? null : all);
+                        before.site(),
+                        (_, all) -> all.remove(before) && all.isEmpty() ? null : all);
                 peers = peers.with(name, null);
                 changed.add(before.site());
             }
@@ -126,7 +127,8 @@ public final class BackboneSelector {
             preferred.remove(name);
             return sites.remove(name) != null;
         }
-        var site = new CandidateSite(name, hash(name), edges.stream().anyMatch(Candidate::isPublic));
+        var site =
+                new CandidateSite(name, hash(name), edges.stream().anyMatch(Candidate::isPublic));
         return !site.equals(sites.put(name, site));
     }
 

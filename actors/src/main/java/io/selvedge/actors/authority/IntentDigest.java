@@ -68,7 +68,9 @@ final class IntentDigest {
     }
 
     private static <V> BigInteger difference(
-            String kind, PersistentSortedMap<String, V> now, PersistentSortedMap<String, V> before) {
+            String kind,
+            PersistentSortedMap<String, V> now,
+            PersistentSortedMap<String, V> before) {
         var total = BigInteger.ZERO;
         for (var name : now.changedKeys(before)) {
             total =

@@ -54,7 +54,8 @@ public final class IntentRouterCache {
      *
      * @param present returns the id of a node by its name, or null if it is not in the fabric
      */
-    ServiceSpec spec(String name, ServiceIntent service, Function<String, @Nullable Subject> present) {
+    ServiceSpec spec(
+            String name, ServiceIntent service, Function<String, @Nullable Subject> present) {
         var nodes = new ArrayList<@Nullable Subject>();
         service.podsByNode().keySet().forEach(node -> nodes.add(present.apply(node)));
         return specs.get(
@@ -64,7 +65,8 @@ public final class IntentRouterCache {
                     var pods = new ArrayList<ServiceSpec.Pod>();
                     service.podsByNode()
                             .forEach((node, own) ->
-                                    own.forEach(pod -> pods.add(pod.withNode(present.apply(node)))));
+                                    own.forEach(
+                                            pod -> pods.add(pod.withNode(present.apply(node)))));
                     return service.spec().withPods(pods);
                 });
     }
@@ -81,7 +83,9 @@ public final class IntentRouterCache {
                             : ServiceRecordSplitter.split(id, service);
             var names = new HashSet<>(own.keySet());
             names.add(id);
-            names.addAll(PersistentSortedMap.withPrefix(parts, ServiceRecordSplitter.partPrefix(id)).keySet());
+            names.addAll(
+                    PersistentSortedMap.withPrefix(parts, ServiceRecordSplitter.partPrefix(id))
+                            .keySet());
             for (var name : names) {
                 if (parts.containsKey(name) != own.containsKey(name)) {
                     specs.remove(name);

@@ -168,7 +168,11 @@ final class RoutingPass {
                 .forEach(peers::add);
         var spec =
                 new NodeSpec(
-                        node, member.revision(), intent.keys().get(name), communitiesOf(name), peers);
+                        node,
+                        member.revision(),
+                        intent.keys().get(name),
+                        communitiesOf(name),
+                        peers);
         send(entity, new NodeCommand.Declare(directory.mandate(), spec));
     }
 

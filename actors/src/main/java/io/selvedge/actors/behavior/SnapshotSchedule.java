@@ -15,9 +15,10 @@ import io.selvedge.actors.node.NodeState;
 /**
  * Decides when an entity stores a snapshot, and deletes its old snapshots.
  *
- * <p>The states of the Fabric entity and of a connector's Node entity list all nodes. Their interval
- * doubles whenever their size does. Snapshots therefore cost about the same per event in fabrics of
- * all sizes. The events that a recovery replays remain smaller than such a large snapshot.
+ * <p>The states of the Fabric entity and of a connector's Node entity list all nodes. Their
+ * interval doubles whenever their size does. Snapshots therefore cost about the same per event in
+ * fabrics of all sizes. The events that a recovery replays remain smaller than such a large
+ * snapshot.
  */
 final class SnapshotSchedule {
     /** The number of events between two snapshots of a small state. */

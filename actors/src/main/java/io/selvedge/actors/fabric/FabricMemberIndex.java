@@ -45,8 +45,7 @@ public record FabricMemberIndex(
         implements QueryResult {
     /** The empty directory of a fabric that has not been created. */
     public static final FabricMemberIndex EMPTY =
-            new FabricMemberIndex(
-                    "", IntentVersion.NONE, "", 0, new TreeMap<>(), new TreeMap<>());
+            new FabricMemberIndex("", IntentVersion.NONE, "", 0, new TreeMap<>(), new TreeMap<>());
 
     public FabricMemberIndex {
         members = PersistentSortedMap.copyOf(members);

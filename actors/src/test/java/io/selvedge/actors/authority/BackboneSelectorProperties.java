@@ -117,7 +117,9 @@ class BackboneSelectorProperties {
                 "",
                 "",
                 new TreeSet<>(),
-                random.nextInt(publicOneIn) == 0 ? List.of(IpAddress.parse("10.99.1.1")) : List.of());
+                random.nextInt(publicOneIn) == 0
+                        ? List.of(IpAddress.parse("10.99.1.1"))
+                        : List.of());
     }
 
     private static Map<String, Set<String>> linked(

@@ -87,7 +87,12 @@ class IntentRouterProperties {
         var stored = "6eba4ebd424a4bd320523b0abfe50010da8ffe9577413d651deffa5e1e157bc4";
         var directory =
                 new FabricMemberIndex(
-                        "beijing", new IntentVersion(1, 1), stored, 0, new TreeMap<>(), new TreeMap<>());
+                        "beijing",
+                        new IntentVersion(1, 1),
+                        stored,
+                        0,
+                        new TreeMap<>(),
+                        new TreeMap<>());
         var fabric = FabricFixture.of(0, 1, 2).community("red", 1, 2);
 
         assertThat(intend(router(fabric), directory).digest()).isEqualTo(stored);
@@ -107,7 +112,8 @@ class IntentRouterProperties {
                                         FabricFixture.of(0, 1),
                                         fabric.community("red", 1),
                                         fabric.community("red", 2))
-                                .map(each -> intend(router(each), FabricMemberIndex.EMPTY).digest()))
+                                .map(each ->
+                                        intend(router(each), FabricMemberIndex.EMPTY).digest()))
                 .doesNotHaveDuplicates();
     }
 
@@ -153,7 +159,9 @@ class IntentRouterProperties {
         boolean deletes = random.nextInt(4) == 0;
         var name = "x" + random.nextInt(3);
         switch (random.nextInt(4)) {
-            case 0 -> services = services.with("shop/" + name, deletes ? null : service(name, random));
+            case 0 ->
+                    services =
+                            services.with("shop/" + name, deletes ? null : service(name, random));
             case 1 -> {
                 var members = new TreeSet<String>();
                 random.ints(random.nextInt(4)).forEach(_ -> members.add("a." + nodeName(random)));

@@ -48,7 +48,8 @@ class JournalBytesTest {
         harness.reconcile(change.apply(fabric).desiredState(), Faults.NONE);
         return new EventRowCodec(SYSTEM)
                 .rows(harness.authority.since(before), Instant.EPOCH, "test").stream()
-                        .mapToLong(row -> ((BackupRow.Event) row).content().bytes().toArray().length)
+                        .mapToLong(
+                                row -> ((BackupRow.Event) row).content().bytes().toArray().length)
                         .sum();
     }
 }

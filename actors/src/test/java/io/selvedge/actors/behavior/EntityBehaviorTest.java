@@ -36,7 +36,8 @@ class EntityBehaviorTest {
         var node = FabricFixture.of(1).desiredState().intent().nodes().values().iterator().next();
         var spec = new NodeSpec(node, 1, null, new TreeSet<>(), new TreeSet<>());
         var sent = new CopyOnWriteArrayList<CommandEnvelope>();
-        try (var journal = Journal.open(TestJournals.file(directory), TestJournals.singleNode("c1"))) {
+        try (var journal =
+                Journal.open(TestJournals.file(directory), TestJournals.singleNode("c1"))) {
             var kit =
                     ActorTestKit.create(
                             ConfigFactory.parseString("akka.actor.provider = local")

@@ -253,7 +253,9 @@ class IntentReconcilerTest {
 
         reconciler.reconcile(grown);
 
-        var uid = Objects.requireNonNull(authority.directory().orElseThrow().members().get("node4")).uid();
+        var uid =
+                Objects.requireNonNull(authority.directory().orElseThrow().members().get("node4"))
+                        .uid();
         assertThat(entities.recipients)
                 .filteredOn(entity -> entity.kind() != EntityKind.CLUSTER)
                 .containsExactly(new EntityId(EntityKind.NODE, "beijing/" + uid));

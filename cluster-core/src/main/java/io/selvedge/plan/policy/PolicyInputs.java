@@ -44,7 +44,8 @@ public record PolicyInputs(
             TrustedPolicies policies,
             List<PodAttachment> attachments,
             List<RunningPod> runningPods) {
-        return new PolicyInputs(self, nodes(self, view, null, Map.of()), policies, attachments, runningPods);
+        return new PolicyInputs(
+                self, nodes(self, view, null, Map.of()), policies, attachments, runningPods);
     }
 
     /**

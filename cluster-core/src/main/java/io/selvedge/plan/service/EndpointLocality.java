@@ -162,7 +162,8 @@ public final class EndpointLocality {
             for (var key : plan.filter().changedKeys(before)) {
                 var planned = plan.filter().getOrDefault(key, before.get(key));
                 if (planned != null
-                        && planned.resource() instanceof FilterResource.AllowedPair(var from, var to)
+                        && planned.resource()
+                                instanceof FilterResource.AllowedPair(var from, var to)
                         && baseConfig.pods().contains(from)) {
                     prefixes = prefixes.with(to, isAllowed(baseConfig.pods(), to, plan));
                 }
@@ -436,8 +437,8 @@ public final class EndpointLocality {
     }
 
     /**
-     * Adds the nodes that are peers or reachable in only one of the snapshots. Returns false if they
-     * cannot all be identified.
+     * Adds the nodes that are peers or reachable in only one of the snapshots. Returns false if
+     * they cannot all be identified.
      */
     private boolean addChangedPeers(EndpointLocality before, Set<Subject> changed) {
         for (var peer : plan.peers().changedKeys(before.plan.peers())) {

@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
  * were signed with a revoked key, are stored but not trusted. A record becomes trusted as soon as
  * its grant arrives.
  *
- * <p>Immutable. A view shares its unchanged parts with the view from which it was updated. Two views are equal if their trusted state is equal.
+ * <p>Immutable. A view shares its unchanged parts with the view from which it was updated. Two
+ * views are equal if their trusted state is equal.
  */
 public final class View {
     private static final Scope FABRIC = new Scope.Fabric();

@@ -146,7 +146,8 @@ final class MmsgBuffer {
                                     address + (long) first * HEADER,
                                     (long) slots,
                                     (long) MSG_DONTWAIT,
-                                    0L, 0L);
+                                    0L,
+                                    0L);
         } catch (RuntimeException | Error unchecked) {
             throw unchecked;
         } catch (Throwable never) {

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Measures the resources that an edge uses: CPU time from its start until the lab is healthy,
- * memory one minute later, and idle CPU time during the following minute. The edge with the most peers is measured.
+ * memory one minute later, and idle CPU time during the following minute. The edge with the most
+ * peers is measured.
  *
  * @param manifests the lab's manifests, which are the same for every build
  */
@@ -50,7 +51,11 @@ record FootprintBenchmark(Path manifests, ProgressPrinter progress) implements B
 
     private static List<Measurement> measureIdle(NetnsProcesses edge, Duration startCpu) {
         var totalRss =
-                measurement("totalRss", "memory of all processes (RSS)", Unit.BYTES, edge.residentBytes());
+                measurement(
+                        "totalRss",
+                        "memory of all processes (RSS)",
+                        Unit.BYTES,
+                        edge.residentBytes());
         var processes = measurement("processes", "  processes", Unit.COUNT, edge.all().size());
         var jvm = edge.jvm();
         var rss = measurement("rss", "JVM memory (RSS)", Unit.BYTES, jvm.bytes("VmRSS"));
@@ -71,9 +76,18 @@ record FootprintBenchmark(Path manifests, ProgressPrinter progress) implements B
                 rss,
                 anonymous,
                 threads,
-                measurement("startCpu", "CPU time until healthy", Unit.SECONDS, startCpu.toMillis() / 1e3),
-                measurement("settledCpu", "  including the next minute", Unit.SECONDS, before.toMillis() / 1e3),
-                measurement("cpu", "idle CPU time", Unit.MILLISECONDS, cpuTime.toMillis() / seconds),
+                measurement(
+                        "startCpu",
+                        "CPU time until healthy",
+                        Unit.SECONDS,
+                        startCpu.toMillis() / 1e3),
+                measurement(
+                        "settledCpu",
+                        "  including the next minute",
+                        Unit.SECONDS,
+                        before.toMillis() / 1e3),
+                measurement(
+                        "cpu", "idle CPU time", Unit.MILLISECONDS, cpuTime.toMillis() / seconds),
                 measurement("writes", "write system calls", Unit.RATE, writes),
                 measurement("jars", "size of Selvedge jars", Unit.BYTES, jars.own()),
                 measurement("libraries", "size of library jars", Unit.BYTES, jars.libraries()));

@@ -28,7 +28,9 @@ final class ChangeIdGenerator {
         } else if (!keys.equals(this.keys)) {
             var digest =
                     Digests.sha256()
-                            .digest((lastId + keys.changedKeys(this.keys)).getBytes(StandardCharsets.UTF_8));
+                            .digest(
+                                    (lastId + keys.changedKeys(this.keys))
+                                            .getBytes(StandardCharsets.UTF_8));
             lastId = HexFormat.of().formatHex(digest, 0, 8);
         }
         this.manifestHash = manifestHash;

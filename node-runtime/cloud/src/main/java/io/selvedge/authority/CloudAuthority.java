@@ -236,7 +236,10 @@ public final class CloudAuthority implements NodeAuthority {
             }
             var component =
                     entities.sharding()
-                            .and(controller == null ? ClusterComponent.NONE : controller.retryOnStart())
+                            .and(
+                                    controller == null
+                                            ? ClusterComponent.NONE
+                                            : controller.retryOnStart())
                             .and(
                                     new AuditProjections(
                                             journal,

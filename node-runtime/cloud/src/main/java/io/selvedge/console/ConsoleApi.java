@@ -277,7 +277,9 @@ final class ConsoleApi implements AutoCloseable {
                         : "the fabric had no %s at %s".formatted(subject, state.at()));
     }
 
-    /** Starts a response with a history, and with the reason why it is unavailable or incomplete. */
+    /**
+     * Starts a response with a history, and with the reason why it is unavailable or incomplete.
+     */
     private ObjectNode withHistory(ConsoleState state, String kind, String name) {
         var body = dated(state);
         body.putArray("history");

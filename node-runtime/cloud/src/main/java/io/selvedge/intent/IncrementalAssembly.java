@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Updates an assembled intent when Nodes, Communities, Services, EndpointSlices, ServiceExports or
- * the objects for network policies change. Only the affected objects are assembled again. Any change
- * that conflicts with another object or affects the whole fabric is left to the {@link IntentAssembler}, whose result is always the same as
- * that of this class. Not thread-safe.
+ * the objects for network policies change. Only the affected objects are assembled again. Any
+ * change that conflicts with another object or affects the whole fabric is left to the {@link
+ * IntentAssembler}, whose result is always the same as that of this class. Not thread-safe.
  */
 final class IncrementalAssembly {
     private final String source;
@@ -242,7 +242,8 @@ final class IncrementalAssembly {
         var claims = claims(object);
         var services = good.ofKind(IntentKind.SERVICE);
         return Set.copyOf(claims).size() < claims.size()
-                || claims.stream().anyMatch(each -> servicesByClaim.keys(services, each).size() > 1);
+                || claims.stream()
+                        .anyMatch(each -> servicesByClaim.keys(services, each).size() > 1);
     }
 
     private static List<String> claims(@Nullable DeclaredObject object) {

@@ -202,7 +202,8 @@ final class IncrementalTopology {
     }
 
     /** Returns the keys of the changed objects and of the objects whose results depend on them. */
-    private Set<String> affectedBy(List<String> changed, LastGoodObjects old, LastGoodObjects good) {
+    private Set<String> affectedBy(
+            List<String> changed, LastGoodObjects old, LastGoodObjects good) {
         var affected = new HashSet<>(changed);
         var addresses = new HashSet<IpAddress>();
         for (var key : changed) {
@@ -305,7 +306,8 @@ final class IncrementalTopology {
         if (object instanceof OfNode node) {
             addresses.addAll(node.node().cloudAccess().addresses());
             addresses.addAll(node.node().publicAddresses());
-            node.hosts().forEach(host -> addresses.addAll(good.hosts().getOrDefault(host, List.of())));
+            node.hosts()
+                    .forEach(host -> addresses.addAll(good.hosts().getOrDefault(host, List.of())));
         }
         return addresses;
     }

@@ -133,7 +133,8 @@ public final class IntentAssembler {
         var read = new DeclaredObjects.Snapshot(declarations, List.of());
         return assembleWithoutPolicies(source, read, last, new Cache()).result()
                                 instanceof IntentResult.Loaded loaded
-                        && loaded.good().ofKinds(IntentKind.topologyKinds())
+                        && loaded.good()
+                                .ofKinds(IntentKind.topologyKinds())
                                 .equals(subset.ofKinds(IntentKind.topologyKinds()))
                 ? loaded
                 : null;

@@ -123,7 +123,10 @@ class AuthorityChangeCostIT {
                 .atMost(cloud.timeout())
                 .pollInterval(Duration.ofSeconds(2))
                 .until(() -> {
-                    long now = cloud.nodes().stream().mapToLong(node -> node.cpuTime().toMillis()).sum();
+                    long now =
+                            cloud.nodes().stream()
+                                    .mapToLong(node -> node.cpuTime().toMillis())
+                                    .sum();
                     return now - last.getAndSet(now) < 1_000;
                 });
     }
@@ -139,15 +142,17 @@ class AuthorityChangeCostIT {
                 time(
                         cloud,
                         () -> manifests.move(edge, "a", "b"),
-                        payload -> payload instanceof NodeGrant grant
-                                && grant.name().equals(LargeFabricManifests.name(edge))
-                                && grant.zone().equals("b")));
+                        payload ->
+                                payload instanceof NodeGrant grant
+                                        && grant.name().equals(LargeFabricManifests.name(edge))
+                                        && grant.zone().equals("b")));
         times.put(
                 "addedNode",
                 time(
                         cloud,
                         () -> manifests.add(added),
-                        payload -> payload instanceof NodeGrant grant && grant.name().equals(added)));
+                        payload ->
+                                payload instanceof NodeGrant grant && grant.name().equals(added)));
         times.put(
                 "removedNode",
                 time(cloud, () -> manifests.remove(added), Payload.Revocation.class::isInstance));
@@ -160,7 +165,8 @@ class AuthorityChangeCostIT {
         return times;
     }
 
-    private static double time(ThreeCloudNodes cloud, ManifestEdit edit, Predicate<Payload> isResult)
+    private static double time(
+            ThreeCloudNodes cloud, ManifestEdit edit, Predicate<Payload> isResult)
             throws Exception {
         Thread.sleep(PAUSE);
         var signed = new CompletableFuture<Long>();

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 class AuthorityScaleIT {
     private static final int EDGES = Integer.getInteger("authority.edges", 100);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
-    
+
     @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
     @TempDir private Path directory;
@@ -42,7 +42,9 @@ class AuthorityScaleIT {
             measure(
                     cloud,
                     "fed",
-                    () -> cloud.granted("a") == EDGES && cloud.communities() == manifests.communities());
+                    () ->
+                            cloud.granted("a") == EDGES
+                                    && cloud.communities() == manifests.communities());
 
             manifests.move(EDGES / 2, "a", "b");
             measure(cloud, "one edge changed", () -> cloud.granted("b") == 1);
@@ -65,7 +67,8 @@ class AuthorityScaleIT {
                     .atMost(cloud.timeout())
                     .pollInterval(POLL_INTERVAL)
                     .until(() -> cloud.granted("c") > EDGES / 3);
-            var host = cloud.nodes().stream().filter(CloudNodeProcess::hostsFabricEntity).findFirst();
+            var host =
+                    cloud.nodes().stream().filter(CloudNodeProcess::hostsFabricEntity).findFirst();
             assertThat(host)
                     .as("the node that hosts the Fabric entity")
                     .isPresent()

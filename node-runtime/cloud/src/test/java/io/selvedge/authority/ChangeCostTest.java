@@ -58,7 +58,8 @@ class ChangeCostTest {
     private static int limit(String stage) {
         return switch (stage) {
             case "added node: send" -> 500; // The Fabric entity compares the uid with all others.
-            case "added node: policies", "removed node: policies" -> 250; // One group in 64 changes.
+            case "added node: policies", "removed node: policies" ->
+                    250; // One group in 64 changes.
             default -> stage.endsWith("read") ? 800 : 60; // All files are read and compared.
         };
     }

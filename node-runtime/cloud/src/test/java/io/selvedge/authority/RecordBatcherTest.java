@@ -62,14 +62,13 @@ class RecordBatcherTest {
         var keys = RecordKeyPair.generate(new SecureRandom());
         var signer = new RecordSigner(keys.privateKey(), keys.recordKey());
         var endpoint = new Payload.Endpoint(List.of(), 500, "userspace", 1);
-        return
-                IntStream.rangeClosed(1, count)
-                        .mapToObj(i ->
-                                signer.sign(
-                                        new Subject("beijing", "edge1"),
-                                        new Scope.Fabric(),
-                                        new RecordVersion(0, i),
-                                        endpoint))
-                        .toList();
+        return IntStream.rangeClosed(1, count)
+                .mapToObj(i ->
+                        signer.sign(
+                                new Subject("beijing", "edge1"),
+                                new Scope.Fabric(),
+                                new RecordVersion(0, i),
+                                endpoint))
+                .toList();
     }
 }

@@ -115,7 +115,8 @@ final class ThreeCloudNodes implements AutoCloseable {
             Files.writeString(home.resolve("token"), "unused");
             var settings = new Properties();
             settings.setProperty("pod-selector", "app=cloud");
-            settings.setProperty("kubernetes-port", Integer.toString(unresponsiveServer.getLocalPort()));
+            settings.setProperty(
+                    "kubernetes-port", Integer.toString(unresponsiveServer.getLocalPort()));
             settings.setProperty("address", address);
             settings.setProperty("all", String.join(" ", ADDRESSES));
             settings.setProperty("port", Integer.toString(port));

@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
  * Runs host programs to completion, with limits on run time and output size. Programs run with
  * {@code LC_ALL=C}, so their messages are in English. Thread-safe.
  *
- * @param prefix the words to put before every command, such as those of {@link #inNamespace};
- *     empty for the host
+ * @param prefix the words to put before every command, such as those of {@link #inNamespace}; empty
+ *     for the host
  * @param timeout the maximum run time of one command
  */
 public record CommandRunner(List<String> prefix, Duration timeout) {
@@ -70,7 +70,8 @@ public record CommandRunner(List<String> prefix, Duration timeout) {
             try {
                 Thread.ofPlatform().name("namespace").daemon().start(result);
             } catch (OutOfMemoryError noThread) {
-                throw new IOException("failed to start a thread; check the limit of tasks", noThread);
+                throw new IOException(
+                        "failed to start a thread; check the limit of tasks", noThread);
             }
         } else {
             result.run();

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-/**
- * Prepares the class data sharing (CDS) archives, which shorten the start of a JVM.
- */
+/** Prepares the class data sharing (CDS) archives, which shorten the start of a JVM. */
 @NullMarked
 package io.selvedge.cds;
 

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A connector has a main daemon, plus worker daemons if the Fabric configures them. Every other
  * node has two daemons: one for the tunnels to connectors (the relay) and one for direct tunnels.
- * Each of the two has its own tunnel interface, so the path to a peer is selected by a route.
- * The second daemon starts only when the node has a direct tunnel to establish.
+ * Each of the two has its own tunnel interface, so the path to a peer is selected by a route. The
+ * second daemon starts only when the node has a direct tunnel to establish.
  */
 record IkeDaemons(
         CharonDaemon relay,

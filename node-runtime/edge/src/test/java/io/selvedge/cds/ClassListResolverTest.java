@@ -28,7 +28,8 @@ class ClassListResolverTest {
 
         assertThat(lines).hasSize(2).startsWith(SAMPLE);
         assertThat(lines.getLast()).startsWith("@cp " + SAMPLE + " ");
-        try (var file = Objects.requireNonNull(ClassLoader.getSystemResourceAsStream(SAMPLE + ".class"))) {
+        try (var file =
+                Objects.requireNonNull(ClassLoader.getSystemResourceAsStream(SAMPLE + ".class"))) {
             var pool = ClassFile.of().parse(file.readAllBytes()).constantPool();
             assertThat(
                             Stream.of(lines.getLast().split(" "))
@@ -42,7 +43,9 @@ class ClassListResolverTest {
 
     @Test
     void omitsClassesThatNoLongerExist() throws IOException {
-        assertThat(ClassListResolver.resolve(List.of("# comment", "io/selvedge/Removed lambda$run$0")))
+        assertThat(
+                        ClassListResolver.resolve(
+                                List.of("# comment", "io/selvedge/Removed lambda$run$0")))
                 .containsExactly("# comment");
     }
 }

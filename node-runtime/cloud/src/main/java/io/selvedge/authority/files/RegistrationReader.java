@@ -14,8 +14,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Reads the files of a {@link RegistrationStore} repeatedly, and parses only those whose content has
- * changed. Successive results share their unchanged entries. Not thread-safe.
+ * Reads the files of a {@link RegistrationStore} repeatedly, and parses only those whose content
+ * has changed. Successive results share their unchanged entries. Not thread-safe.
  */
 final class RegistrationReader {
     private final Path directory;
@@ -31,7 +31,8 @@ final class RegistrationReader {
     RegistrationStore.Snapshot read() {
         return switch (DirectorySnapshot.of(directory, RegistrationStore::isRegistration)) {
             case DirectorySnapshot.Unreadable(var reason) ->
-                    new RegistrationStore.Snapshot(new TreeMap<>(), new TreeSet<>(), List.of(reason));
+                    new RegistrationStore.Snapshot(
+                            new TreeMap<>(), new TreeSet<>(), List.of(reason));
             case DirectorySnapshot.Complete whole -> read(whole);
         };
     }

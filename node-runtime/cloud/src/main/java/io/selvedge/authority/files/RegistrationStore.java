@@ -69,7 +69,8 @@ public record RegistrationStore(Path directory) {
                     members.removeAll(revokedMembers);
                     communities =
                             communities.with(
-                                    community.name(), new CommunityIntent(community.name(), members));
+                                    community.name(),
+                                    new CommunityIntent(community.name(), members));
                 }
             }
             return new Intent(

@@ -32,9 +32,7 @@ public final class DirectoryIntentSource implements IntentSource {
         }
         watch =
                 DirectoryWatcher.start(
-                        directory,
-                        ManifestDirectory::isManifest,
-                        () -> publishIfChanged(listener));
+                        directory, ManifestDirectory::isManifest, () -> publishIfChanged(listener));
     }
 
     @Override

@@ -41,9 +41,7 @@ record DirectoryListing(FileStamp directory, SortedMap<String, FileStamp> files)
 
         static FileStamp of(Path real, BasicFileAttributes attributes) {
             return new FileStamp(
-                    real, attributes.size(),
-                    attributes.lastModifiedTime(),
-                    attributes.fileKey());
+                    real, attributes.size(), attributes.lastModifiedTime(), attributes.fileKey());
         }
     }
 

@@ -49,7 +49,8 @@ public final class IncrementalManifestReader {
         parts.addAll(parsed.values());
         var result =
                 new DeclaredObjects.Snapshot(
-                        index(), parts.stream().flatMap(part -> part.rejections().stream()).toList());
+                        index(),
+                        parts.stream().flatMap(part -> part.rejections().stream()).toList());
         if (result.declarations().size()
                         < parts.stream().mapToInt(part -> part.declarations().size()).sum()
                 || result.byTitle(IntentKind.FABRIC).size() > 1) {

@@ -99,7 +99,8 @@ public record ManifestDirectory(Path directory) {
             return ManifestReader.read(file, whole.text(file));
         } catch (CharacterCodingException notText) {
             var error =
-                    new SourceLocation(file, 1, 1, "").error("is not UTF-8 text", "save it as UTF-8");
+                    new SourceLocation(file, 1, 1, "")
+                            .error("is not UTF-8 text", "save it as UTF-8");
             return new DeclaredObjects.Snapshot(List.of(), List.of(new Rejection("", error)));
         }
     }

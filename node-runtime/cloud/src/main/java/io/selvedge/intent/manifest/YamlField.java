@@ -153,7 +153,8 @@ public record YamlField(String file, String path, Node node) {
     /** Returns the fields of this mapping in document order. A duplicate key is an error. */
     SequencedMap<String, YamlField> fields() throws ManifestException {
         var fields = new LinkedHashMap<String, YamlField>();
-        values().forEach((name, value) -> fields.put(name, new YamlField(file, child(name), value)));
+        values().forEach(
+                        (name, value) -> fields.put(name, new YamlField(file, child(name), value)));
         return fields;
     }
 

@@ -323,7 +323,8 @@ class IncrementalAssemblyProperties {
                 """
                         .formatted(
                                 cni.contains("calico")
-                                        ? cni + " podPools: [{ cidr: 10.244.0.0/17, maskSize: 24 }],"
+                                        ? cni
+                                                + " podPools: [{ cidr: 10.244.0.0/17, maskSize: 24 }],"
                                         : cni));
     }
 

@@ -15,16 +15,17 @@ import net.jqwik.api.Provide;
 
 class SingleLineYamlProperties {
     @Property(tries = 2_000)
-    void writesTheSameTextAsTheLibrary(@ForAll("strings") String key, @ForAll("strings") String text) {
-        var value =
-                Map.of(key, List.of(text, -1, true, List.of(), Map.of(), Map.of("name", text)));
+    void writesTheSameTextAsTheLibrary(
+            @ForAll("strings") String key, @ForAll("strings") String text) {
+        var value = Map.of(key, List.of(text, -1, true, List.of(), Map.of(), Map.of("name", text)));
 
         assertThat(SingleLineYaml.of(value)).isEqualTo(SingleLineYaml.fromLibrary(value));
     }
 
     @Example
     void writesTypicalObjectWithoutTheLibrary() {
-        var value = List.of("discovery.k8s.io/v1", "10.244.0.0/28", "till-1", "", Map.of("port", 80));
+        var value =
+                List.of("discovery.k8s.io/v1", "10.244.0.0/28", "till-1", "", Map.of("port", 80));
 
         assertThat(SingleLineYaml.direct(value)).isEqualTo(SingleLineYaml.fromLibrary(value));
     }
@@ -33,8 +34,24 @@ class SingleLineYamlProperties {
     Arbitrary<String> strings() {
         return Arbitraries.oneOf(
                 Arbitraries.of(
-                        "true", "True", "TRUE", "false", "null", "Null", "NULL", "no", "y", "NaN",
-                        "inf", ".inf", "1e3", "0x1f", "0o7", "1.5", "1.2.3", "2001-01-01"),
+                        "true",
+                        "True",
+                        "TRUE",
+                        "false",
+                        "null",
+                        "Null",
+                        "NULL",
+                        "no",
+                        "y",
+                        "NaN",
+                        "inf",
+                        ".inf",
+                        "1e3",
+                        "0x1f",
+                        "0o7",
+                        "1.5",
+                        "1.2.3",
+                        "2001-01-01"),
                 Arbitraries.strings().withChars("01e.-/_").ofMaxLength(6),
                 Arbitraries.strings().withChars("aZ9.-/_:, #'é").ofMaxLength(4),
                 Arbitraries.strings().withChars("a").ofMinLength(90).ofMaxLength(140));

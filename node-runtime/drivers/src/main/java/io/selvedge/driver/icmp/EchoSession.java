@@ -90,7 +90,8 @@ final class EchoSession {
 
     private EchoSocket open() throws IOException {
         var format = series.format();
-        boolean v6 = Objects.requireNonNullElse(format.source(), series.targets().getFirst()).isV6();
+        boolean v6 =
+                Objects.requireNonNullElse(format.source(), series.targets().getFirst()).isV6();
         var opened = namespace.call(() -> new EchoSocket(format, v6));
         socket = opened;
         return opened;

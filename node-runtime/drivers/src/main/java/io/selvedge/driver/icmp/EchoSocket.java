@@ -88,7 +88,10 @@ final class EchoSocket implements AutoCloseable {
                 attachFilter()
                         && set(level, v6 ? IPV6_TCLASS : IP_TOS, format.tos())
                         && (!format.dontFragment()
-                                || set(level, v6 ? IPV6_MTU_DISCOVER : IP_MTU_DISCOVER, PMTUDISC_DO)),
+                                || set(
+                                        level,
+                                        v6 ? IPV6_MTU_DISCOVER : IP_MTU_DISCOVER,
+                                        PMTUDISC_DO)),
                 "set the options of an ICMP socket");
         // Without CAP_NET_ADMIN, the buffers keep their default size.
         var _ = set(Libc.SOL_SOCKET, Libc.SO_SNDBUFFORCE, BUFFER_BYTES);
@@ -200,7 +203,8 @@ final class EchoSocket implements AutoCloseable {
                 bytes.putInt(each[3]);
             }
             long at = filter.address();
-            return Libc.call("setsockopt", descriptor, Libc.SOL_SOCKET, SO_ATTACH_FILTER, at, header)
+            return Libc.call(
+                            "setsockopt", descriptor, Libc.SOL_SOCKET, SO_ATTACH_FILTER, at, header)
                     == 0;
         }
     }

@@ -124,7 +124,8 @@ public interface IcmpPinger extends Executor {
         var responders = new TreeSet<IpAddress>();
         try {
             for (int i = 0; i < attempts && !unresponsive.isEmpty(); i++) {
-                for (var echo : send(new Series(format, List.copyOf(unresponsive), 1, 0, timeoutMillis))) {
+                for (var echo :
+                        send(new Series(format, List.copyOf(unresponsive), 1, 0, timeoutMillis))) {
                     if (echo.isAnswered()) {
                         unresponsive.remove(echo.target());
                         responders.add(echo.target());

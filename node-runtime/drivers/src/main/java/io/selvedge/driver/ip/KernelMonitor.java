@@ -32,10 +32,10 @@ import org.slf4j.event.Level;
  * disabled on a device, or a foreign route appeared in the path routing table.
  *
  * <p>One thread reads the events of rtnetlink ({@link RoutingEvents}) and of nftables ({@link
- * NftEvent}). Most events are additions
- * made by this node and are ignored. Notifications are debounced to at most one per second, because
- * listeners resync everything anyway. If events are lost, all listeners are notified. While
- * the sockets cannot be opened, they are notified every 5 seconds.
+ * NftEvent}). Most events are additions made by this node and are ignored. Notifications are
+ * debounced to at most one per second, because listeners resync everything anyway. If events are
+ * lost, all listeners are notified. While the sockets cannot be opened, they are notified every 5
+ * seconds.
  */
 public final class KernelMonitor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KernelMonitor.class);
@@ -58,7 +58,8 @@ public final class KernelMonitor implements AutoCloseable {
     private static final String FILTER_TABLE = "selvedge";
 
     /** The tables of the packet filter and of the NAT rules for node addresses. */
-    private static final Set<String> RECONCILED_TABLES = Set.of(FILTER_TABLE, FILTER_TABLE + "-hosts");
+    private static final Set<String> RECONCILED_TABLES =
+            Set.of(FILTER_TABLE, FILTER_TABLE + "-hosts");
 
     private final RoutingEvents routingEvents;
     private final RoutingEvents.RoutingListener routingListener = new RoutingHandler();

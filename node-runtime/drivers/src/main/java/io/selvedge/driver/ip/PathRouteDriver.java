@@ -33,7 +33,9 @@ public final class PathRouteDriver implements Driver<IpResource> {
         this(commands, KernelReadCache.UNMONITORED);
     }
 
-    /** Creates a driver that lists the routes when a {@link KernelMonitor#routingRevision} changes. */
+    /**
+     * Creates a driver that lists the routes when a {@link KernelMonitor#routingRevision} changes.
+     */
     public PathRouteDriver(CommandRunner commands, LongSupplier revision) {
         this.commands = commands;
         this.keys = new KernelReadCache<>(revision);

@@ -29,10 +29,12 @@ public record PodPinger(CommandRunner host, ProbeNamespace probe) {
             throws IOException {
         var format = EchoFormat.of(source, EchoFormat.USUAL_PAYLOAD_BYTES);
         return new SocketPinger(source == null ? probe.inside() : host)
-                .send(new IcmpPinger.Series(format, List.of(to), count, PERIOD_MILLIS, TIMEOUT_MILLIS))
-                .stream()
-                .sorted(Comparator.comparingLong(IcmpPinger.Echo::round))
-                .map(echo -> Math.round(echo.millis() * 1_000) / 1_000.0)
-                .toList();
+                        .send(
+                                new IcmpPinger.Series(
+                                        format, List.of(to), count, PERIOD_MILLIS, TIMEOUT_MILLIS))
+                        .stream()
+                        .sorted(Comparator.comparingLong(IcmpPinger.Echo::round))
+                        .map(echo -> Math.round(echo.millis() * 1_000) / 1_000.0)
+                        .toList();
     }
 }

@@ -20,7 +20,8 @@ final class RoutingEvents {
      * settings of IPv4 and IPv6. Group n has the bit n - 1.
      */
     static final int GROUPS =
-            (1 << 1 | 1 << 5 | 1 << 7 | 1 << 8 | 1 << 9 | 1 << 11 | 1 << 19 | 1 << 24 | 1 << 25) >> 1;
+            (1 << 1 | 1 << 5 | 1 << 7 | 1 << 8 | 1 << 9 | 1 << 11 | 1 << 19 | 1 << 24 | 1 << 25)
+                    >> 1;
 
     static final int GET_ROUTE = 26;
 

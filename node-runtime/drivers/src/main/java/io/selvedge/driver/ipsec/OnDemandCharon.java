@@ -31,7 +31,8 @@ public final class OnDemandCharon {
     public OnDemandCharon(CharonDaemon charon, LocalIkeKeyPair key) {
         this.charon = charon;
         this.key = key;
-        this.inUse = charon.process() != null || new CharonLauncher(charon.settings()).isResponsive();
+        this.inUse =
+                charon.process() != null || new CharonLauncher(charon.settings()).isResponsive();
     }
 
     public CharonDaemon daemon() {

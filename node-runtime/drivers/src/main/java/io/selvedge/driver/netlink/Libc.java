@@ -61,7 +61,9 @@ public final class Libc {
         System.arraycopy(arguments, 0, all, 0, arguments.length);
         try {
             return (int)
-                    (long) DOWNCALL.invokeExact(address, all[0], all[1], all[2], all[3], all[4], all[5]);
+                    (long)
+                            DOWNCALL.invokeExact(
+                                    address, all[0], all[1], all[2], all[3], all[4], all[5]);
         } catch (RuntimeException | Error unchecked) {
             throw unchecked;
         } catch (Throwable never) {

@@ -12,8 +12,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A netlink(7) socket for netfilter or routing, in the network namespace of the thread that opened it. Calls
- * block and cannot be interrupted. Not thread-safe.
+ * A netlink(7) socket for netfilter or routing, in the network namespace of the thread that opened
+ * it. Calls block and cannot be interrupted. Not thread-safe.
  */
 public final class Netlink implements AutoCloseable {
     /** The bit mask of the netlink multicast group that receives nftables change notifications. */

@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A netlink message, or one of its attributes. It is a view that is valid only as long as
- * the buffer of its datagram. Truncated parts are treated as absent.
+ * A netlink message, or one of its attributes. It is a view that is valid only as long as the
+ * buffer of its datagram. Truncated parts are treated as absent.
  *
  * @param type the message or attribute type; a message type has its subsystem in the upper byte
  * @param header the nlmsghdr and nfgenmsg headers of a message; empty for an attribute

@@ -33,7 +33,15 @@ public record BootFilter(String script) implements HostResource {
      * this node's own grant.
      */
     private static final List<String> BASE_KEY_PREFIXES =
-            List.of("cluster ", "fabric ", "lan ", "own ", "remote ", "services ", "skeleton ", "underlay ");
+            List.of(
+                    "cluster ",
+                    "fabric ",
+                    "lan ",
+                    "own ",
+                    "remote ",
+                    "services ",
+                    "skeleton ",
+                    "underlay ");
 
     /**
      * Derives the boot filter from a plan. Returns an empty map if the plan has no packet filter.

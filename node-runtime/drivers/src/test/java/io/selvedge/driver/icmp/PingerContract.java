@@ -18,8 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * The behavior of every {@link IcmpPinger}. The host has the addresses 192.0.2.1 and 2001:db8::1, and
- * only 192.0.2.2 and 2001:db8::2 reply.
+ * The behavior of every {@link IcmpPinger}. The host has the addresses 192.0.2.1 and 2001:db8::1,
+ * and only 192.0.2.2 and 2001:db8::2 reply.
  */
 abstract class PingerContract {
     static final IpAddress OWN = IpAddress.parse("192.0.2.1");
@@ -37,7 +37,8 @@ abstract class PingerContract {
         "2001:db8::1, 2001:db8::2, 2001:db8::3, 2001:db8:1::1, 0",
         "2001:db8::1, 2001:db8::2, 2001:db8::3, 192.0.2.3, 1500"
     })
-    void reportsEachRequestOnce(String own, String peer, String unresponsive, String unrouted, int bytes)
+    void reportsEachRequestOnce(
+            String own, String peer, String unresponsive, String unrouted, int bytes)
             throws IOException {
         var targets = List.of(unresponsive, unrouted, peer).stream().map(IpAddress::parse).toList();
         var format = EchoFormat.of(IpAddress.parse(own), bytes);
@@ -55,7 +56,8 @@ abstract class PingerContract {
 
     @Test
     void findsResponders() throws IOException {
-        assertThat(pinger().responders(EMPTY, List.of(UNRESPONSIVE, PEER), 2, 200)).containsExactly(PEER);
+        assertThat(pinger().responders(EMPTY, List.of(UNRESPONSIVE, PEER), 2, 200))
+                .containsExactly(PEER);
         assertThat(pinger().responders(EMPTY, List.of(), 2, 200)).isEmpty();
     }
 

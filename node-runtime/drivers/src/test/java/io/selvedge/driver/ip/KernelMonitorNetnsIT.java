@@ -108,7 +108,8 @@ class KernelMonitorNetnsIT {
         try (var kernel = startMonitor()) {
             var probe = new ProbeNamespace(counted, node.name() + "-probe");
             var sysctls = new TreeSet<>(List.of("net.ipv4.conf.lo.arp_ignore"));
-            var ip = new IpDriver(counted, sysctls, new TreeSet<>(), probe, kernel::routingRevision);
+            var ip =
+                    new IpDriver(counted, sysctls, new TreeSet<>(), probe, kernel::routingRevision);
             var paths = new PathRouteDriver(counted, kernel::routingRevision);
             var nft = new NftDriver(counted, directory, kernel::nftablesRevision);
             long firstPass = 0;
@@ -129,7 +130,9 @@ class KernelMonitorNetnsIT {
             assertThat(starts).isNotEmptyFile().hasSize(firstPass);
 
             node.exec("sysctl -qw net.ipv4.conf.lo.arp_ignore=2");
-            assertThat(ip.observe()).as("a change without an event").anyMatch(key -> key.endsWith("2"));
+            assertThat(ip.observe())
+                    .as("a change without an event")
+                    .anyMatch(key -> key.endsWith("2"));
 
             // The drivers must see these changes even before the monitor has read the events.
             var blocked = new CompletableFuture<Boolean>();

@@ -158,7 +158,8 @@ class RoutingEventsNetnsIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"ip rule add to 10.244.4.0/24 lookup 77", "ip -6 rule add not fwmark 7"})
+    @ValueSource(
+            strings = {"ip rule add to 10.244.4.0/24 lookup 77", "ip -6 rule add not fwmark 7"})
     void reportsForeignRuleThatMayDivertTraffic(String command) throws IOException {
         assertThat(eventsOf(command)).contains("foreign", "drift");
     }

@@ -111,7 +111,8 @@ public final class MemoryPinger implements IcmpPinger {
         }
         if (round + 1 < series.rounds()) {
             after.accept(
-                    series.periodMillis(), () -> round(series, round + 1, results, after, listener));
+                    series.periodMillis(),
+                    () -> round(series, round + 1, results, after, listener));
         }
     }
 

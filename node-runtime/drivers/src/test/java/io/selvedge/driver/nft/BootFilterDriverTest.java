@@ -19,7 +19,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 class BootFilterDriverTest {
     private static final List<NodeShape> EDGES =
-            List.of(new NodeShape(1, "a", Attachment.PUBLIC), new NodeShape(2, "b", Attachment.PUBLIC));
+            List.of(
+                    new NodeShape(1, "a", Attachment.PUBLIC),
+                    new NodeShape(2, "b", Attachment.PUBLIC));
 
     @TempDir private Path dataDir;
 

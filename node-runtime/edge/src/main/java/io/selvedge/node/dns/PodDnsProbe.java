@@ -85,7 +85,9 @@ record PodDnsProbe(CommandRunner host, ProbeNamespace pod) {
                 targets(path).stream()
                         .filter(target -> tcp || target.transport() == Transport.UDP)
                         .toList();
-        return targets.isEmpty() ? null : pod.inside().call(() -> query(targets, timeout)).orElse(null);
+        return targets.isEmpty()
+                ? null
+                : pod.inside().call(() -> query(targets, timeout)).orElse(null);
     }
 
     private static List<Target> targets(PodDnsPath path) {

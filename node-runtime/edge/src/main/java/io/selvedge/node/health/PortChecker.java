@@ -117,7 +117,8 @@ final class PortChecker {
                 () ->
                         key.channel() instanceof SocketChannel tcp
                                 ? tcp.finishConnect()
-                                : ((DatagramChannel) key.channel()).read(ByteBuffer.allocate(1)) > 0);
+                                : ((DatagramChannel) key.channel()).read(ByteBuffer.allocate(1))
+                                        > 0);
     }
 
     private void attempt(SelectionKey key, Attempt attempt) {

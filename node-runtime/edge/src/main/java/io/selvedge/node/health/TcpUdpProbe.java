@@ -75,7 +75,8 @@ final class TcpUdpProbe {
 
     /**
      * Checks the addresses and returns the first protocol that got no response, for each address
-     * that failed. Blocks for up to two seconds. Returns an empty map if the namespace cannot be used.
+     * that failed. Blocks for up to two seconds. Returns an empty map if the namespace cannot be
+     * used.
      */
     static Map<IpAddress, Kind> unanswered(CommandRunner from, Collection<IpAddress> to) {
         var ports = new ArrayList<PortChecker.Port>();

@@ -165,7 +165,9 @@ public final class IcmpProber implements Prober {
     public synchronized void watch(
             SortedSet<IpAddress> addresses, SortedSet<IpAddress> continuous) {
         if (!requested.equals(List.of(addresses, continuous))) {
-            var copy = List.<SortedSet<IpAddress>>of(new TreeSet<>(addresses), new TreeSet<>(continuous));
+            var copy =
+                    List.<SortedSet<IpAddress>>of(
+                            new TreeSet<>(addresses), new TreeSet<>(continuous));
             requested = copy;
             pinger.execute(() -> setTargets(copy.getFirst(), copy.getLast()));
         }

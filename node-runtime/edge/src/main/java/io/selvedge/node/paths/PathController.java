@@ -145,6 +145,7 @@ public final class PathController implements AutoCloseable {
 
     /** Whether the next tick must come at the normal interval. */
     private boolean forceNext;
+
     private boolean settled;
     private boolean allUp;
 

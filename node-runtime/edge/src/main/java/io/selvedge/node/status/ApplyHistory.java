@@ -55,9 +55,7 @@ public final class ApplyHistory {
         }
     }
 
-    /**
-     * Records that the plan for a view is fully applied to the host.
-     */
+    /** Records that the plan for a view is fully applied to the host. */
     synchronized void onApplied(View view, Subject self, long at) {
         var before = lastView;
         lastView = view;

@@ -23,8 +23,8 @@ public final class Heartbeats {
     }
 
     /**
-     * Records a heartbeat. From now on, the component is expected to send a heartbeat at least every
-     * four seconds.
+     * Records a heartbeat. From now on, the component is expected to send a heartbeat at least
+     * every four seconds.
      */
     public void beat(String component) {
         last.put(component, nanos.getAsLong());

@@ -99,8 +99,8 @@ public final class UplinkController implements AutoCloseable {
     }
 
     /**
-     * Runs one round of uplink selection and returns the current choice. Must be called once
-     * before the first plan is computed, and then once per second unless {@link #isIdle}.
+     * Runs one round of uplink selection and returns the current choice. Must be called once before
+     * the first plan is computed, and then once per second unless {@link #isIdle}.
      */
     public synchronized UplinkChoice next() {
         refresh();
@@ -143,7 +143,8 @@ public final class UplinkController implements AutoCloseable {
 
     /**
      * Returns whether the choice can change only with the host's addresses or routes. That is the
-     * case if there is nothing to meter, no other uplink to compare and no NAT64 prefix to discover.
+     * case if there is nothing to meter, no other uplink to compare and no NAT64 prefix to
+     * discover.
      */
     synchronized boolean isIdle() {
         return !isManaged()

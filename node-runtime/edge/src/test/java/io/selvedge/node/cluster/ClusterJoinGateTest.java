@@ -59,7 +59,8 @@ class ClusterJoinGateTest {
 
     @Test
     void stopsWaitingAfterTimeout() {
-        new ClusterJoinGate(() -> true, () -> paths(++polls, false), Duration.ofNanos(1)).awaitCpu();
+        new ClusterJoinGate(() -> true, () -> paths(++polls, false), Duration.ofNanos(1))
+                .awaitCpu();
         assertThat(polls).isBetween(10, 20);
     }
 

@@ -68,9 +68,7 @@ class EdgePathCheckTest {
     void repeatsProbesQuicklyOnlyForAWhile() throws IOException {
         var status = new StatusRegistry();
         status.publish(new StatusRegistry.ViewAndPlan(view, routed));
-        var check =
-                new EdgePathCheck(
-                        new MemoryPinger(), status, Optional::empty, () -> 0);
+        var check = new EdgePathCheck(new MemoryPinger(), status, Optional::empty, () -> 0);
         var intervals = new ArrayList<Long>();
         for (int i = 0; i < 4; i++) {
             assertThat(check.run(routed)).isNull();
