@@ -9,6 +9,7 @@ import io.selvedge.membership.ClusterComponent;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,14 +19,18 @@ import org.slf4j.LoggerFactory;
 public final class JournalPruning implements ClusterComponent {
     private static final Logger LOG = LoggerFactory.getLogger(JournalPruning.class);
 
-    /** The delay of the first pass, during which a host that has just booted sets its clock. */
-    private static final Duration FIRST_DELAY = Duration.ofHours(1);
+    /**
+     * The delay after a failed pass, and of the first pass. A host that has just booted sets its
+     * clock in the meantime.
+     */
+    private static final Duration SHORT_DELAY = Duration.ofHours(1);
 
     private static final Duration INTERVAL = Duration.ofHours(6);
 
     private final Journal journal;
     private final AuditRetention retention;
     private final InstantSource clock;
+    private volatile List<String> problems = List.of();
 
     public JournalPruning(Journal journal, AuditRetention retention, InstantSource clock) {
         this.journal = journal;
@@ -36,19 +41,30 @@ public final class JournalPruning implements ClusterComponent {
     @Override
     public void startOn(ActorSystem<?> system) {
         if (!retention.retainsAll()) {
-            var _ =
-                    system.scheduler()
-                            .scheduleWithFixedDelay(
-                                    FIRST_DELAY,
-                                    INTERVAL,
-                                    () -> prune(system),
-                                    system.dispatchers().lookup(DispatcherSelector.blocking()));
+            schedule(system, SHORT_DELAY);
         }
     }
 
+    /** Returns the error of the last pass with its fix, or nothing if it succeeded. Thread-safe. */
+    public List<String> problems() {
+        return problems;
+    }
+
+    private void schedule(ActorSystem<?> system, Duration delay) {
+        var _ =
+                system.scheduler()
+                        .scheduleOnce(
+                                delay,
+                                () -> {
+                                    prune(system);
+                                    schedule(system, problems.isEmpty() ? INTERVAL : SHORT_DELAY);
+                                },
+                                system.dispatchers().lookup(DispatcherSelector.blocking()));
+    }
+
     void prune(ActorSystem<?> system) {
-        var cutoff = clock.instant().minus(retention.period());
         try {
+            var cutoff = clock.instant().minus(retention.period());
             var result =
                     new JournalPruner(journal.reads(), AuditHandler.mapper(system)).prune(cutoff);
             if (result.deleted() > 0) {
@@ -59,18 +75,21 @@ public final class JournalPruning implements ClusterComponent {
                         AuditRetention.FIELD);
             }
             if (result.failed() > 0) {
-                warn("%d objects failed; %s".formatted(result.failed(), result.problem()));
+                report("%d objects failed, such as %s".formatted(result.failed(), result.problem()));
+            } else {
+                problems = List.of();
             }
         } catch (SQLException | RuntimeException failed) {
-            warn(failed.toString());
+            report(failed.toString());
         }
     }
 
-    private static void warn(String cause) {
-        LOG.warn(
-                "failed to delete expired events from the journal ({}): check the database; the"
-                        + " next attempt is in {} hours",
-                cause,
-                INTERVAL.toHours());
+    private void report(String cause) {
+        var problem =
+                ("failed to delete expired events from the journal (%s); check the database, and"
+                                + " wait up to an hour for the next attempt")
+                        .formatted(cause.lines().findFirst().orElse(""));
+        LOG.warn(problem);
+        problems = List.of(problem);
     }
 }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * so it is unavailable for queries about the past.
  *
  * @param seen the time at which each node last responded, by node name
- * @param problems messages that describe errors in the desired state
+ * @param problems messages that describe errors in the desired state or in the journal's retention
  * @param wanted the hash that identifies the authority's current desired state; null on a node that
  *     reads no manifests
  */

@@ -60,6 +60,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -200,13 +201,12 @@ public final class CloudAuthority implements NodeAuthority {
             batcher.addListener(publish);
             var entities = new ShardedEntities(journal, cores, batcher::add);
             var progress = new AtomicReference<>(IntentController.Progress.NONE);
+            var pruning =
+                    new JournalPruning(journal, parameters.retention(), InstantSource.system());
+            Supplier<LiveFabricStatus> live =
+                    () -> liveStatus(api.lastSeen().get(), progress.get(), pruning);
             var trail = new JdbcAuditTrail(journal.reads());
-            var audit =
-                    new AuditApi(
-                            trail,
-                            InstantSource.system(),
-                            () -> liveStatus(api.lastSeen().get(), progress.get()),
-                            api.diagnostics());
+            var audit = new AuditApi(trail, InstantSource.system(), live, api.diagnostics());
             var status =
                     parameters.directories() == null
                             ? null
@@ -246,10 +246,7 @@ public final class CloudAuthority implements NodeAuthority {
                                             () -> controller != null && controller.isStarting()))
                             .and(createEndpoints(parameters, tls, audit, journal));
             if (controller != null) {
-                component =
-                        component.and(
-                                new JournalPruning(
-                                        journal, parameters.retention(), InstantSource.system()));
+                component = component.and(pruning);
             }
             if (status != null) {
                 component =
@@ -262,7 +259,7 @@ public final class CloudAuthority implements NodeAuthority {
                                     parameters.cluster(),
                                     parameters.node(),
                                     new JdbcAuditReplay(journal.reads()),
-                                    () -> liveStatus(api.lastSeen().get(), progress.get()),
+                                    live,
                                     audit::line,
                                     api.diagnostics(),
                                     () -> grantedNodes(records.view().get()),
@@ -332,8 +329,11 @@ public final class CloudAuthority implements NodeAuthority {
     }
 
     private static LiveFabricStatus liveStatus(
-            Map<String, Instant> lastSeen, IntentController.Progress progress) {
-        return new LiveFabricStatus(lastSeen, progress.problems(), progress.manifestHash());
+            Map<String, Instant> lastSeen,
+            IntentController.Progress progress,
+            JournalPruning pruning) {
+        var problems = Stream.concat(progress.problems().stream(), pruning.problems().stream());
+        return new LiveFabricStatus(lastSeen, problems.toList(), progress.manifestHash());
     }
 
     @Override
