@@ -36,6 +36,11 @@ public enum AgentPlacement {
         return labels.contains(NodeManifestParser.CLOUD_AGENT) ? CLOUD_AGENT : UNLABELED;
     }
 
+    /** Returns whether {@link #problem} can return a message for any node with this placement. */
+    public boolean mayHaveProblem(Intent.FabricIntent fabric, OperatorInputs.Workloads workloads) {
+        return !problem("", fabric, workloads, false).isEmpty();
+    }
+
     /**
      * Returns a message with the fix if the node gets no agent pod or an unsuitable pod, and an
      * empty string otherwise.

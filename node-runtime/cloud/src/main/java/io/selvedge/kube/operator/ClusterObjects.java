@@ -29,6 +29,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +56,10 @@ public final class ClusterObjects implements ObjectListener {
 
     private final Map<String, CachedFabric> fabrics = new ConcurrentHashMap<>();
     private final Map<String, CachedNode> nodes = new ConcurrentHashMap<>();
+
+    /** The names of the {@link #nodes} by placement. Most placements never have a problem. */
+    private final Map<AgentPlacement, Set<String>> namesByPlacement = new ConcurrentHashMap<>();
+
     private final Map<String, List<Cidr>> clusters = new ConcurrentHashMap<>();
     private final ClusterTokenObjects tokens = new ClusterTokenObjects();
     private final Set<IntentKind> listed = ConcurrentHashMap.newKeySet();
@@ -84,7 +89,13 @@ public final class ClusterObjects implements ObjectListener {
             case NODE -> {
                 var node = node(object);
                 var before = nodes.put(metadata.getName(), node);
+                namesByPlacement
+                        .computeIfAbsent(node.placement(), _ -> ConcurrentHashMap.newKeySet())
+                        .add(metadata.getName());
                 if (before != null && before.placement() != node.placement()) {
+                    namesByPlacement
+                            .getOrDefault(before.placement(), new HashSet<>())
+                            .remove(metadata.getName());
                     onProblemsChange.run();
                 }
             }
@@ -110,7 +121,7 @@ public final class ClusterObjects implements ObjectListener {
     @Override
     public void onDelete(IntentKind kind, String name) {
         tokens.onDelete(kind, name);
-        names(kind).remove(name);
+        names(kind).forEach(known -> known.remove(name));
         if (kind == IntentKind.POOL) {
             poolChanges.release();
         }
@@ -119,7 +130,7 @@ public final class ClusterObjects implements ObjectListener {
     @Override
     public void onList(IntentKind kind, Set<String> names) {
         tokens.onList(kind, names);
-        names(kind).retainAll(names);
+        names(kind).forEach(known -> known.retainAll(names));
         listed.add(kind);
     }
 
@@ -129,12 +140,16 @@ public final class ClusterObjects implements ObjectListener {
         var fabric = fabrics.get(intent.fabric().cluster());
         var workloads = fabric == null ? null : fabric.workloads();
         if (workloads != null) {
-            nodes.forEach((name, node) -> {
-                var problem =
-                        node.placement()
-                                .problem(name, intent.fabric(), workloads, joined.contains(name));
-                if (!problem.isEmpty() && intent.nodes().containsKey(name)) {
-                    problems.put(name, problem);
+            namesByPlacement.forEach((placement, names) -> {
+                if (placement.mayHaveProblem(intent.fabric(), workloads)) {
+                    for (var name : names) {
+                        var problem =
+                                placement.problem(
+                                        name, intent.fabric(), workloads, joined.contains(name));
+                        if (!problem.isEmpty() && intent.nodes().containsKey(name)) {
+                            problems.put(name, problem);
+                        }
+                    }
                 }
             });
         }
@@ -232,12 +247,13 @@ public final class ClusterObjects implements ObjectListener {
                 .toList();
     }
 
-    private Set<String> names(IntentKind kind) {
+    /** Returns all modifiable sets that contain the names of objects of a kind. */
+    private Stream<Set<String>> names(IntentKind kind) {
         return switch (kind) {
-            case FABRIC -> fabrics.keySet();
-            case NODE -> nodes.keySet();
-            case CLUSTER -> clusters.keySet();
-            default -> new HashSet<>();
+            case FABRIC -> Stream.of(fabrics.keySet());
+            case NODE -> Stream.concat(Stream.of(nodes.keySet()), namesByPlacement.values().stream());
+            case CLUSTER -> Stream.of(clusters.keySet());
+            default -> Stream.empty();
         };
     }
 
