@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
+import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -143,6 +144,42 @@ class H2JournalTest extends JournalContract {
 
             assertThat(setting(connection, "info.FILE_WRITE") - before).isLessThan(8);
             assertThat(setting(connection, "MAX_LENGTH_INPLACE_LOB")).isGreaterThan(4000);
+        }
+    }
+
+    /** A projection would skip an event whose ordering number is not higher than its offset. */
+    @Test
+    void ordersNewEventsLastAfterAnUpgradeAndACrash(@TempDir Path directory)
+            throws Exception {
+        var source = JournalDataSource.of(settings(directory));
+        var previousRelease =
+                Flyway.configure()
+                        .dataSource(source.url(), source.user(), source.password())
+                        .locations(source.dialect().migrations)
+                        .table("schema_history")
+                        .target("3");
+        previousRelease.load().migrate();
+        long last = 0;
+        for (int run = 0; run < 3; run++) {
+            if (run > 0) {
+                JournalSchema.migrate(source);
+            }
+            try (var connection = source.connect()) {
+                for (int event = 0; event < 40; event++) {
+                    Sql.update(
+                            connection,
+                            "INSERT INTO event_journal (persistence_id, sequence_number, writer,"
+                                    + " event_ser_id, event_ser_manifest, event_payload)"
+                                    + " VALUES ('node', ?, 'writer', 1, 'event', ?)",
+                            ++last,
+                            new byte[1000]);
+                }
+                connection.createStatement().execute("SHUTDOWN IMMEDIATELY");
+            }
+        }
+        try (var connection = source.connect()) {
+            var sql = "SELECT sequence_number FROM event_journal ORDER BY ordering";
+            assertThat(Sql.query(connection, sql, row -> row.getLong(1))).hasSize(120).isSorted();
         }
     }
 
