@@ -156,7 +156,8 @@ public final class Rollout {
                                 .formatted(
                                         timeout.toSeconds(),
                                         newProblems.isEmpty()
-                                                ? ""
+                                                ? ", or it runs another release, whose change IDs"
+                                                        + " differ"
                                                 : ": " + String.join("; ", newProblems)));
             }
             Thread.sleep(pollInterval);

@@ -160,6 +160,15 @@ class RolloutTest {
     }
 
     @Test
+    void namesAnotherReleaseAsAPossibleCauseOfAnUnknownChangeId() throws Exception {
+        var change = ProposedChange.of(location, null, "communities.yaml");
+        statuses.add(status("another"));
+
+        assertThatThrownBy(() -> rollout(1).apply(change))
+                .hasMessageContaining("not accepted them after 1 s, or it runs another release");
+    }
+
+    @Test
     void reportsOutdatedNodeOnEveryAttempt() throws Exception {
         var change =
                 apply(

@@ -6,8 +6,8 @@ import io.selvedge.intent.LastGoodObjects;
 
 /**
  * Computes a hash of the desired state, so that a client that changes manifests can detect when the
- * authority has accepted them. The same objects give the same hash in every process, regardless of
- * their source files and of the addresses to which host names resolve.
+ * authority has accepted them. The same objects give the same hash in every process of one release,
+ * regardless of their source files and of the addresses to which host names resolve.
  */
 public final class IntentHash {
     private IntentHash() {}

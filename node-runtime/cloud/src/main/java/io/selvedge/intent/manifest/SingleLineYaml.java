@@ -11,9 +11,9 @@ import org.snakeyaml.engine.v2.api.DumpSettings;
 import org.snakeyaml.engine.v2.common.FlowStyle;
 
 /**
- * Serializes maps, lists and scalars as one line of YAML. The text is hashed, so it must be the
- * same in all releases. A value whose strings need no quotes is written directly, because the
- * library needs much longer for the thousands of objects that the authority stores at startup.
+ * Serializes maps, lists and scalars as one line of YAML. A value whose strings need no quotes is
+ * written directly, because the library needs much longer for the thousands of objects that the
+ * authority stores at startup.
  */
 final class SingleLineYaml {
     private static final DumpSettings SETTINGS =
