@@ -99,10 +99,11 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
         }
         var skeleton = skeleton(diff);
         boolean losesSkeleton = diff.remove().stream().anyMatch(key -> key.startsWith("skeleton "));
-        var table =
-                observed == null || skeleton != null || losesSkeleton
-                        ? list()
-                        : Optional.of(observed);
+        boolean replaces = skeleton != null || losesSkeleton;
+        if (replaces && observed != null) {
+            listing.clear(); // The new table inherits the counters, which change without an event.
+        }
+        var table = observed == null || replaces ? list() : Optional.of(observed);
         observed = null;
         var planned = new TreeSet<NftFilterElement>();
         table.ifPresent(each -> planned.addAll(each.cover().planned()));
@@ -110,7 +111,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
         diff.add().stream()
                 .flatMap(each -> NftFilterElement.of(each.resource()))
                 .forEach(planned::add);
-        if (skeleton != null || losesSkeleton) {
+        if (replaces) {
             replace(table, skeleton, planned);
         } else if (table.isPresent() && table.get().isComplete()) {
             change(table.get(), planned);

@@ -83,6 +83,24 @@ class NftDriverNetnsIT extends NftContract {
         assertApplied(firstPlan());
     }
 
+    /** The kernel reports no event when a counter changes, so the cached listing remains valid. */
+    @Test
+    void keepsPacketsCountedAfterCachedListingWhenReplacingTable() throws IOException {
+        reconcile(firstPlan());
+        var driver = new NftDriver(node.commands(), state, () -> 0);
+        assertThat(driver.observe()).contains(SKELETON.key());
+        nft("add chain inet selvedge count { type filter hook output priority 0; }");
+        nft("add rule inet selvedge count icmp type echo-request counter name pair_dropped");
+        node.exec("ping -c1 127.0.0.1");
+        Files.delete(state.resolve("nft.seal"));
+        assertThat(driver.observe()).contains("skeleton altered");
+
+        driver.apply(diffTo(firstPlan()));
+
+        assertApplied(firstPlan());
+        assertThat(driver.read()).containsEntry("pair_dropped", new NftCounter(1, 84));
+    }
+
     @Test
     void leavesElementAddedAfterObserveToNextReconcile() throws IOException {
         reconcile(firstPlan());
