@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * An IKE daemon that starts when its first connection is planned. A daemon that is already running
  * is adopted. The daemon is never stopped, because a connection can be missing from the plan while
- * its tunnel is still in use. Thread-safe.
+ * its tunnel is still in use. Thread-safe, but only one client may observe and apply changes.
  */
 public final class OnDemandCharon {
     private final CharonDaemon charon;
@@ -61,6 +61,7 @@ public final class OnDemandCharon {
     private final class OnDemandClient implements IpsecBackend {
         private final List<Consumer<IpsecBackend>> registrations = new ArrayList<>();
         private @Nullable CharonIpsec client;
+        private boolean cleanedUp;
 
         private IpsecBackend open() {
             if (client == null) {
@@ -86,7 +87,14 @@ public final class OnDemandCharon {
 
         @Override
         public SortedSet<String> observe() throws IOException {
-            return inUse ? open().observe() : new TreeSet<>();
+            if (inUse) {
+                return open().observe();
+            }
+            if (!cleanedUp && charon.isInstalled()) {
+                charon.stop(); // A killed daemon leaves its XFRM interface and SAs in the kernel.
+            }
+            cleanedUp = true;
+            return new TreeSet<>();
         }
 
         @Override

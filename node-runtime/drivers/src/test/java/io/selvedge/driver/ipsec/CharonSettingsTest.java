@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 class CharonSettingsTest {
-    private static final IkeKey KEY =
+    static final IkeKey KEY =
             IkeKey.ofHex(
                     "3059301306072a8648ce3d020106082a8648ce3d03010703420004373520"
                             + "1dc9f456c7fe43706f62493a3eed0e0f1079974e5abae4e1381edae585f6"
