@@ -109,12 +109,16 @@ public final class IcmpProber implements Prober {
         }
 
         /**
-         * Returns whether each round of probes is a new series, so that firewalls see a new flow.
-         * This detects a stateful firewall that passes only established flows and would block a
-         * pod's new connections.
+         * Returns the number of rounds after which a new series starts, so that firewalls see a new
+         * flow. This detects a stateful firewall that passes only established flows and would block
+         * a pod's new connections.
          */
-        private boolean usesNewFlow() {
-            return this == HEALTH;
+        private long roundsPerFlow() {
+            return switch (this) {
+                case HEALTH -> 1;
+                case IN_CLOUD -> 10;
+                case PATH, CONNECTOR, CLUSTER, IDLE_CLUSTER -> Series.ENDLESS;
+            };
         }
 
         /**
@@ -240,7 +244,7 @@ public final class IcmpProber implements Prober {
                     new Series(
                             format,
                             List.copyOf(alwaysProbed),
-                            purpose.usesNewFlow() ? 1 : Series.ENDLESS,
+                            purpose.roundsPerFlow(),
                             purpose.periodMillis,
                             purpose.timeoutMillis);
             stopSeries = pinger.start(series, delayMillis, new SeriesListener(false));

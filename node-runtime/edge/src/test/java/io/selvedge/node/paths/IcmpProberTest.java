@@ -74,6 +74,14 @@ class IcmpProberTest {
     }
 
     @Test
+    void usesNewFlowEveryFiveSecondsWithinCloud() {
+        idle(Purpose.IN_CLOUD, PEERS);
+        pinger.advance(60_000);
+        assertThat(replies).hasSize(120);
+        assertThat(pinger.opened()).hasSize(12);
+    }
+
+    @Test
     void probesFastImmediatelyAfterLoss() {
         idle(Purpose.PATH, PEERS);
         pinger.responding().clear();
