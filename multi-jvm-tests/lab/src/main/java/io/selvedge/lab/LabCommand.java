@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -106,6 +107,12 @@ public final class LabCommand extends CommandGroup {
                                             + " the host.")
                     boolean noJoin,
             @Option(
+                            names = "--tunnels-only",
+                            description =
+                                    "Return as soon as all nodes are healthy, even if they do not"
+                                            + " answer the queries of 'doctor' and 'explain' yet.")
+                    boolean tunnelsOnly,
+            @Option(
                             names = "--timeout",
                             defaultValue = "90s",
                             paramLabel = "TIME",
@@ -123,8 +130,9 @@ public final class LabCommand extends CommandGroup {
         } else if (kubernetes) {
             session.withOperator();
         }
+        Consumer<Lab> whenHealthy = tunnelsOnly ? _ -> {} : lab -> awaitQueries(lab, timeout, progress);
         if (MultiClusterManifest.isIn(path)) {
-            return upClusters(session, path, !noJoin, timeout, progress);
+            return upClusters(session, path, !noJoin, timeout, progress, whenHealthy);
         }
         if (noJoin) {
             throw new LabException(
@@ -134,7 +142,7 @@ public final class LabCommand extends CommandGroup {
         }
         try (var _ = new InterruptGuard()) {
             var lab = session.up(path, (_, _) -> List.of(), timeout);
-            boolean healthy = awaitHealthy(lab, session, timeout);
+            boolean healthy = awaitHealthy(lab, session, timeout, whenHealthy);
             session.release();
             progress.printRaw(lab.snapshot().table());
             if (!healthy) {
@@ -160,7 +168,8 @@ public final class LabCommand extends CommandGroup {
             Path path,
             boolean join,
             Duration timeout,
-            ProgressPrinter progress) {
+            ProgressPrinter progress,
+            Consumer<Lab> whenHealthy) {
         try (var _ = new InterruptGuard()) {
             var lab = session.upClusters(path, timeout);
             try {
@@ -171,6 +180,8 @@ public final class LabCommand extends CommandGroup {
                     }
                     lab.awaitConnected(timeout);
                 }
+                whenHealthy.accept(lab.host());
+                lab.members().stream().map(lab::cluster).forEach(whenHealthy);
             } catch (LabException failed) {
                 if (Thread.currentThread().isInterrupted()) {
                     session.down();
@@ -202,11 +213,25 @@ public final class LabCommand extends CommandGroup {
         }
     }
 
+    private static void awaitQueries(Lab lab, Duration timeout, ProgressPrinter progress) {
+        if (!Await.until(
+                timeout,
+                () ->
+                        lab.statuses().values().stream()
+                                .allMatch(each -> each != null && each.answersQueries()))) {
+            progress.print("some nodes do not answer the queries of 'doctor' and 'explain' yet");
+        }
+    }
+
     /** Waits until all nodes are healthy, and removes the lab if the wait is interrupted. */
-    private static boolean awaitHealthy(Lab lab, LabSession session, Duration timeout) {
+    private static boolean awaitHealthy(
+            Lab lab, LabSession session, Duration timeout, Consumer<Lab> whenHealthy) {
         boolean waited = false;
         try {
             boolean healthy = lab.awaitHealthy(timeout);
+            if (healthy) {
+                whenHealthy.accept(lab);
+            }
             waited = true;
             return healthy;
         } finally {

@@ -80,6 +80,15 @@ public record NodeStatusReply(
     }
 
     /**
+     * Returns whether the node runs the actor system through which nodes query each other. An edge
+     * starts it only after its tunnels are up.
+     */
+    boolean answersQueries() {
+        return map(document.get("uptimeSeconds")).get("cluster") instanceof Number seconds
+                && seconds.doubleValue() > 0;
+    }
+
+    /**
      * Returns the connectors that the node currently uses, if the fabric has several. The connector
      * that forwards the node's traffic comes first.
      */

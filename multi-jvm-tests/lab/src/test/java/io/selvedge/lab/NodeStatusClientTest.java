@@ -12,6 +12,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,6 +40,16 @@ class NodeStatusClientTest {
                     .hasMessageContaining("no response");
             assertThat(server.isOpen()).isTrue();
         }
+    }
+
+    @Test
+    void nodeAnswersQueriesOnlyWhileItsClusterMemberRuns() {
+        assertThat(withClusterUptime(0).answersQueries()).isFalse();
+        assertThat(withClusterUptime(0.3).answersQueries()).isTrue();
+    }
+
+    private static NodeStatusReply withClusterUptime(double seconds) {
+        return NodeStatusReply.of(Map.of("uptimeSeconds", Map.of("jvm", 9.0, "cluster", seconds)));
     }
 
     @Test

@@ -383,7 +383,8 @@ final class ClusterStarter implements AutoCloseable {
         return running == null
                 ? CompletableFuture.failedStage(
                         new IllegalStateException(
-                                "the local node has not started its Akka cluster member yet"))
+                                "the local node has not started its Akka cluster member yet; try"
+                                        + " again shortly"))
                 : running.query(node, query, timeout)
                         .whenComplete((_, failure) -> recordReply(node, failure == null));
     }
