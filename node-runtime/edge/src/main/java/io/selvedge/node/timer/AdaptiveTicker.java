@@ -56,7 +56,11 @@ public final class AdaptiveTicker<T> {
     /** Restores the normal interval, and sends a tick soon if the longer interval applies. */
     public synchronized void wake() {
         if (isSlow()) {
-            var _ = context.scheduleOnce(WAKE_DELAY, context.getSelf(), tick);
+            try {
+                var _ = context.scheduleOnce(WAKE_DELAY, context.getSelf(), tick);
+            } catch (IllegalStateException terminated) {
+                // The caller's thread can outlive the actor system, and must not fail with it.
+            }
         }
         woken = true;
     }

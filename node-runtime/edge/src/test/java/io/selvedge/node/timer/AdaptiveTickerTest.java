@@ -3,12 +3,14 @@
 package io.selvedge.node.timer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.ManualTime;
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.javadsl.Behaviors;
+import java.io.Closeable;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -95,6 +97,29 @@ class AdaptiveTickerTest {
         ticker.join().wake();
 
         assertThat(ticksIn(4)).isEqualTo(4);
+    }
+
+    @Test
+    void ignoresEventAfterActorSystemHasTerminated() {
+        var stopping = ActorTestKit.create();
+        var slow = new CompletableFuture<AdaptiveTicker<String>>();
+        stopping.spawn(
+                Behaviors.<String>setup(context ->
+                        Behaviors.withTimers(timers -> {
+                            var created = new AdaptiveTicker<>(context, timers, TICK, TIMEOUT, TIMEOUT);
+                            for (int i = 0; i < AdaptiveTicker.IDLE_AFTER_TICKS; i++) {
+                                created.endTick(true);
+                            }
+                            slow.complete(created);
+                            return Behaviors.ignore();
+                        })));
+        assertThat(slow.join().isSlow()).isTrue();
+        stopping.shutdownTestKit();
+
+        // The scheduler closes shortly after the termination.
+        var scheduler = (Closeable) stopping.system().classicSystem().scheduler();
+        assertThatCode(scheduler::close).doesNotThrowAnyException();
+        assertThatCode(slow.join()::wake).doesNotThrowAnyException();
     }
 
     private int ticksIn(int seconds) {
