@@ -90,13 +90,13 @@ record RunningActorSystem(ActorSystem<?> system, Cluster cluster, long startNano
      * periodically.
      */
     void gossipNow() {
-        tellDaemon(InternalClusterAction.GossipTick$.MODULE$);
+        sendToDaemon(InternalClusterAction.GossipTick$.MODULE$);
         runLeaderActions();
     }
 
     /** Makes this node admit and remove members now, if it is the leader of its data center. */
     void runLeaderActions() {
-        tellDaemon(InternalClusterAction.LeaderActionsTick$.MODULE$);
+        sendToDaemon(InternalClusterAction.LeaderActionsTick$.MODULE$);
     }
 
     /** Returns whether a member of this node's data center has any status other than Up. */
@@ -113,7 +113,7 @@ record RunningActorSystem(ActorSystem<?> system, Cluster cluster, long startNano
         return localMembers().count() == 1;
     }
 
-    private void tellDaemon(Object tick) {
+    private void sendToDaemon(Object tick) {
         system.classicSystem()
                 .actorSelection("/system/cluster/core/daemon")
                 .tell(tick, ActorRef.noSender());
