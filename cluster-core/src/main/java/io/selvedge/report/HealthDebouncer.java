@@ -118,6 +118,11 @@ public final class HealthDebouncer {
         return onUnhealthy(next, now);
     }
 
+    /** Returns whether the health is good, and further good results would change nothing. */
+    public boolean isSettled() {
+        return !starting && outage == null;
+    }
+
     private List<HealthChange> onUnhealthy(Observation next, long now) {
         var last = reported;
         if (last == null || last.isHealthy()) {

@@ -35,6 +35,17 @@ class HealthDebouncerTest {
     }
 
     @Test
+    void isSettledOnlyAfterGoodHealthHasBeenReported() {
+        for (int outages = 0; outages < 2; outages++) {
+            assertThat(observe(HEALTHY, 3)).isEmpty();
+            assertThat(debouncer.isSettled()).isFalse();
+            assertThat(observe(HEALTHY, 1)).hasSize(1);
+            assertThat(debouncer.isSettled()).isTrue();
+            observe(FIREWALL, 10);
+        }
+    }
+
+    @Test
     void recordsPeerThatNeverComesUp() {
         assertThat(observe(UNDIAGNOSED, 500)).hasSize(1);
     }

@@ -43,6 +43,7 @@ final class DiagnosisCache {
     private final Map<String, Finding> findings = new HashMap<>();
     private final SortedMap<String, UnreachablePeer> unreachable = new TreeMap<>();
     private final Map<String, Long> since = new HashMap<>();
+    private long nextDueAt = Long.MAX_VALUE;
 
     /**
      * The diagnosed fault of a peer, the number of diagnoses so far, and the start time of the last
@@ -86,9 +87,14 @@ final class DiagnosisCache {
         findings.keySet().retainAll(unreachable.keySet());
         since.keySet().retainAll(unreachable.keySet());
         unreachable.keySet().forEach(key -> since.putIfAbsent(key, now));
+        nextDueAt =
+                unreachable.values().stream()
+                        .mapToLong(peer -> Math.max(dueAt(peer), graceEnd(peer, now)))
+                        .min()
+                        .orElse(Long.MAX_VALUE);
         var due =
                 unreachable.values().stream()
-                        .filter(peer -> dueAt(peer) <= now && !isInGracePeriod(peer, now))
+                        .filter(peer -> dueAt(peer) <= now && graceEnd(peer, now) <= now)
                         .sorted(Comparator.comparingLong(this::dueAt))
                         .limit(BATCH_SIZE)
                         .toList();
@@ -96,14 +102,19 @@ final class DiagnosisCache {
         return due;
     }
 
-    private boolean isInGracePeriod(UnreachablePeer peer, long now) {
+    /** Returns the time at which a peer of the last round is due, or {@code Long.MAX_VALUE}. */
+    long nextDueAt() {
+        return nextDueAt;
+    }
+
+    private long graceEnd(UnreachablePeer peer, long now) {
         long graceMillis =
                 switch (peer.kind()) {
                     case TUNNEL -> peer.wasReachable() ? 0 : STARTUP_GRACE_MILLIS;
                     case DIRECT_PATH -> RELAYED_GRACE_MILLIS;
                     case PING, TCP, UDP -> 0;
                 };
-        return now - since.getOrDefault(peer.key(), now) < graceMillis;
+        return since.getOrDefault(peer.key(), now) + graceMillis;
     }
 
     private long dueAt(UnreachablePeer peer) {

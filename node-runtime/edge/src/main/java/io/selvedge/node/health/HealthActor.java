@@ -57,7 +57,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private static final Duration TICK = Duration.ofSeconds(1);
 
     /**
-     * The time between two evaluations while the actor is idle. Every event that can change the
+     * The longest time between two evaluations while the actor is idle. Every event that can change the
      * result ends the idle state.
      */
     private static final long IDLE_EVALUATION_MILLIS = 20_000;
@@ -175,6 +175,10 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
 
     private @Nullable Plan plan;
     private long evaluatedAt;
+
+    /** Whether the published time of a peer's last reply is outdated. */
+    private boolean hasNewReplies;
+
     private Map<IpAddress, IpAddress> connectors = Map.of();
     private @Nullable NodeInput lastConnectorReport;
     private @Nullable NodeInput lastRelayReport;
@@ -298,6 +302,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         boolean wasHealthy =
                 history.of(answer.address(), nowMillis()).health() == PathHealth.HEALTHY;
         history.answered(answer.address(), nowMillis());
+        hasNewReplies = true;
         int distance = latencies.of(answer.address());
         // Probe faster to confirm a latency change, unless the host is overloaded (which inflates
         // round-trip times) or has no services that use the latency.
@@ -383,10 +388,11 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         }
         if (ticker.isSlow() && !isEvaluationDue()) {
             deps.hostChecks().tick(current);
-            ticker.endTick(areHostChecksIdle());
+            ticker.endTick(canChecksWait());
             return this;
         }
         evaluatedAt = nowMillis();
+        hasNewReplies = false;
         if (!throttled.equals(deps.statusRegistry().throttled().peers())) {
             throttled = deps.statusRegistry().throttled().peers();
             onPlanApplied(new PlanApplied(current));
@@ -430,20 +436,25 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                 own.health() == PathHealth.HEALTHY
                         && healths.values().stream()
                                 .allMatch(each -> each.health() == PathHealth.HEALTHY)
-                        && areHostChecksIdle());
+                        && changes.isSettled()
+                        && canChecksWait());
         return this;
     }
 
     private boolean isEvaluationDue() {
         long now = nowMillis();
-        return now - evaluatedAt >= IDLE_EVALUATION_MILLIS
+        return hasNewReplies
+                || now - evaluatedAt >= IDLE_EVALUATION_MILLIS
                 || tcpUdpProbe.hasOutdatedResult(now)
                 || deps.statusRegistry().paths().peers().values().stream()
                         .anyMatch(path -> pathMtus.isDue(path, now));
     }
 
-    private boolean areHostChecksIdle() {
-        return deps.hostChecks().isIdleFor(AdaptiveTicker.IDLE_INTERVAL.toMillis());
+    /** Returns whether no host check and no diagnosis is due before the next idle tick. */
+    private boolean canChecksWait() {
+        long interval = AdaptiveTicker.IDLE_INTERVAL.toMillis();
+        return deps.hostChecks().isIdleFor(interval)
+                && diagnoses.nextDueAt() > nowMillis() + interval;
     }
 
     private void reportPeers(Plan current, Map<String, PeerHealth> healths) {

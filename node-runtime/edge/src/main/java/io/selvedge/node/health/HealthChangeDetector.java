@@ -55,6 +55,11 @@ final class HealthChangeDetector {
         return changes;
     }
 
+    /** Returns whether everything is healthy, and no recovery waits to be reported. */
+    boolean isSettled() {
+        return node.isSettled() && tunnels.values().stream().allMatch(HealthDebouncer::isSettled);
+    }
+
     private static HealthDebouncer.Observation observation(PeerHealth health) {
         if (health.health() == PathHealth.HEALTHY) {
             return HealthDebouncer.Observation.HEALTHY;

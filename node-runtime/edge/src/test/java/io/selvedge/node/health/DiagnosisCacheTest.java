@@ -121,6 +121,21 @@ class DiagnosisCacheTest {
     }
 
     @Test
+    void knowsWhenNextDiagnosisIsDue() {
+        var edge4 = unreachable("edge4", Kind.DIRECT_PATH);
+        long grace = DiagnosisCache.RELAYED_GRACE_MILLIS;
+        round(0, edge4);
+        assertThat(cache.nextDueAt()).isEqualTo(grace);
+
+        round(grace, edge4);
+        round(grace + 1, edge4);
+        assertThat(cache.nextDueAt()).isEqualTo(grace + DiagnosisCache.RETRY_MIN_MILLIS);
+
+        round(grace + 2);
+        assertThat(cache.nextDueAt()).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @Test
     void diagnosesFailedTunnelImmediately() {
         var edge4 = unreachable("edge4", Kind.PING);
         assertThat(round(0, edge4)).containsExactly("edge4");
