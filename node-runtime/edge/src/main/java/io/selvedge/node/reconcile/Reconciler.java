@@ -115,7 +115,7 @@ public final class Reconciler {
         if (diff.isEmpty()) {
             return;
         }
-        var cause = (drift ? DriverOperationCounter.DRIFT_PREFIX : "") + cause(diff);
+        var cause = (drift ? DriverOperationCounter.DRIFT_PREFIX : "") + cause(diff, plan);
         LOG.atInfo()
                 .addKeyValue("driver", driver.name())
                 .addKeyValue("cause", cause)
@@ -127,10 +127,10 @@ public final class Reconciler {
         driver.apply(diff);
     }
 
-    private static <R extends HostResource> String cause(HostResourceDiff<R> diff) {
+    private static <R extends HostResource> String cause(HostResourceDiff<R> diff, Plan plan) {
         return diff.add().isEmpty()
                 ? "no longer in the plan: " + diff.remove().first()
-                : diff.add().getFirst().reason().toString();
+                : plan.reasonFor(diff.add().getFirst()).toString();
     }
 
     private static <R extends HostResource> String keys(HostResourceDiff<R> diff) {

@@ -136,4 +136,17 @@ class ReconcilerTest {
         assertThat(Objects.requireNonNull(ledger.entries().get("ip")).lastCause())
                 .startsWith("drift: fail closed");
     }
+
+    @Test
+    void causeOfRelayedPairCitesItsCommunityRecord() throws IOException {
+        var fabric = new SmallFabric("127.0.81.0/24", 2);
+        fabric.setCommunityMembers(1);
+        reconciler.reconcile(fabric.plan(0), false);
+        fabric.setCommunityMembers(1, 2);
+        reconciler.reconcile(fabric.plan(0), false);
+
+        var community = Objects.requireNonNull(fabric.view().communities().get("line"));
+        assertThat(Objects.requireNonNull(ledger.entries().get("nft")).lastCause())
+                .isEqualTo("community line (%s)".formatted(community.record()));
+    }
 }
