@@ -29,6 +29,7 @@ import java.util.stream.IntStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
+import net.jqwik.api.statistics.Statistics;
 import org.junit.jupiter.api.Test;
 
 /** Tests that an incrementally updated plan always equals the plan computed from scratch. */
@@ -66,7 +67,7 @@ class IncrementalPlannerProperties {
                 Fabrics.subject(node), Fabrics.view(records), records, NODES, seed);
     }
 
-    @Property(tries = 60)
+    @Property(tries = 120)
     void equalsPlanComputedFromScratchInAClusterSet(
             @ForAll long seed,
             @ForAll @IntRange(max = OverlayCluster.AGENT) int node,
@@ -124,10 +125,55 @@ class IncrementalPlannerProperties {
         var changes = new RandomRecordChanges(records, nodes, seed);
         var planner = new IncrementalPlanner(self, Fabrics.DEFAULTS);
         var view = initial;
+        var earlier = initial;
+        var before = planner.next(view);
         for (int i = 0; i < CHANGES; i++) {
-            assertThat(planner.next(view)).isEqualTo(Planner.plan(self, view, Fabrics.DEFAULTS));
+            var plan = planner.next(view);
+            assertThat(plan).isEqualTo(Planner.plan(self, view, Fabrics.DEFAULTS));
+            for (var peer : before.peers().keySet()) {
+                if (view.grant(peer) == null && plan.ownAddress() != null) {
+                    assertExcluded(peer, earlier, view, plan);
+                }
+            }
+            earlier = view;
+            before = plan;
+            if (i == CHANGES - 5) {
+                view = view.update(changes.revoke());
+            }
             for (int batch = i % 5 == 4 ? 4 : 1; batch > 0; batch--) {
                 view = view.update(changes.change());
+            }
+        }
+        Statistics.coverage(coverage -> {
+            coverage.check("revoked").count(count -> count > 0);
+            coverage.check("removed").count(count -> count > 0);
+        });
+    }
+
+    /**
+     * Checks that a peer that lost its grant has no tunnel and no pair. A comparison of plans is
+     * not sufficient, because a plan from scratch is computed by the same code.
+     */
+    private static void assertExcluded(Subject peer, View earlier, View view, Plan plan) {
+        var grant = Objects.requireNonNull(earlier.grant(peer)).payload();
+        Statistics.collect(view.isRevoked(grant.recordKey()) ? "revoked" : "removed");
+        assertThat(plan.peers()).doesNotContainKey(peer);
+        var planned = plan.peers().values().stream().map(PeerPlan::connection).toList();
+        for (var daemon : List.of(plan.relay(), plan.direct())) {
+            for (var each : daemon.values()) {
+                if (each.resource() instanceof IpsecResource.Connection connection
+                        && connection.remoteKey().equals(grant.ikeKey())) {
+                    assertThat(planned).as("another peer has the key").contains(connection);
+                }
+            }
+        }
+        var cloud = Objects.requireNonNull(view.settings()).payload().cloud().pods();
+        for (var cidr : grant.podCidrs()) {
+            if (grant.isEdge()
+                    && !view.usesAddressesIn(cidr)
+                    && !view.clusterSet().failsClosed()
+                    && !cloud.contains(cidr)) {
+                assertThat(plan.filter().keySet()).noneMatch(key -> key.contains(" " + cidr));
             }
         }
     }

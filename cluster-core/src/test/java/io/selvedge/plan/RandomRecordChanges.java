@@ -28,14 +28,14 @@ import java.util.TreeSet;
  * Applies random changes to the records of a small fabric, one at a time. The seed determines the
  * changes.
  */
-final class RandomRecordChanges {
+public final class RandomRecordChanges {
     private final Random random;
     private final int nodes;
     private final List<DecodedRecord> removed = new ArrayList<>();
     private List<DecodedRecord> records;
     private long sequence = 1_000;
 
-    RandomRecordChanges(List<DecodedRecord> records, int nodes, long seed) {
+    public RandomRecordChanges(List<DecodedRecord> records, int nodes, long seed) {
         this.records = new ArrayList<>(records);
         this.nodes = nodes;
         this.random = new Random(seed);
@@ -46,7 +46,7 @@ final class RandomRecordChanges {
     }
 
     /** Applies one random change and returns all records of the affected scopes. */
-    Map<Scope, List<DecodedRecord>> change() {
+    public Map<Scope, List<DecodedRecord>> change() {
         int index = random.nextInt(records.size());
         var touched = records.get(index);
         switch (random.nextInt(9)) {
@@ -71,6 +71,17 @@ final class RandomRecordChanges {
             return byScope();
         }
         var scope = touched.header().scope();
+        return Map.of(scope, byScope().getOrDefault(scope, List.of()));
+    }
+
+    /** Revokes a random node, if any has a grant, and returns all records of the fabric scope. */
+    Map<Scope, List<DecodedRecord>> revoke() {
+        var grants = records.stream().filter(each -> each.payload() instanceof NodeGrant).toList();
+        if (!grants.isEmpty()) {
+            var chosen = grants.get(random.nextInt(grants.size()));
+            records.add(revocation(chosen.header(), (NodeGrant) chosen.payload()));
+        }
+        var scope = new Scope.Fabric();
         return Map.of(scope, byScope().getOrDefault(scope, List.of()));
     }
 
@@ -134,7 +145,7 @@ final class RandomRecordChanges {
     }
 
     private NodeGrant changed(NodeGrant current) {
-        int field = random.nextInt(7);
+        int field = random.nextInt(10);
         var roles =
                 List.of(
                         List.of(Role.EDGE),
@@ -150,11 +161,9 @@ final class RandomRecordChanges {
                 field == 1 ? "plant-" + random.nextInt(3) : current.site(),
                 current.zone(),
                 current.region(),
-                current.fabricAddress(),
+                field == 7 ? Fabrics.fabricAddress(otherNumber()) : current.fabricAddress(),
                 field == 2
-                        ? toggled(
-                                current.podCidrs(),
-                                Fabrics.pods(anyNode() + 10 * random.nextInt(2)))
+                        ? toggled(current.podCidrs(), Fabrics.pods(otherNumber()))
                         : current.podCidrs(),
                 field == 3 ? List.of(Fabrics.underlay(anyNode())) : current.publicAddresses(),
                 field == 4
@@ -163,13 +172,18 @@ final class RandomRecordChanges {
                 field == 5
                         ? toggled(current.backbone(), Fabrics.subject(anyNode()))
                         : current.backbone(),
-                current.recordKey(),
-                current.ikeKey(),
+                field == 8 ? Fabrics.key(otherNumber()) : current.recordKey(),
+                field == 9 ? Fabrics.ikeKey(otherNumber()) : current.ikeKey(),
                 current.possession(),
                 field == 6
                         ? new CloudToEdgePolicy(random.nextInt(3) == 0, addresses)
                         : current.access(),
                 current.publicPort());
+    }
+
+    /** Returns the number of a node, which causes a conflict, or else an unused number. */
+    private int otherNumber() {
+        return anyNode() + 10 * random.nextInt(2);
     }
 
     private int anyNode() {

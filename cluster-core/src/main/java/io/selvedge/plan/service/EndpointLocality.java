@@ -87,8 +87,8 @@ public final class EndpointLocality {
      * node.
      *
      * @param plan the plan that is applied to the host
-     * @param previous the previous snapshot, whose derived data is reused if the plan is the same;
-     *     may be null
+     * @param previous the previous snapshot, whose derived data is updated with the difference
+     *     between the plans; may be null
      */
     @SuppressWarnings("ReferenceEquality") // the same plan object has the same filter
     public static @Nullable EndpointLocality of(
