@@ -75,7 +75,9 @@ public final class JournalPruning implements ClusterComponent {
                         AuditRetention.FIELD);
             }
             if (result.failed() > 0) {
-                report("%d objects failed, such as %s".formatted(result.failed(), result.problem()));
+                report(
+                        "%d objects failed, such as %s"
+                                .formatted(result.failed(), result.problem()));
             } else {
                 problems = List.of();
             }

@@ -25,7 +25,8 @@ class JournalPruningTest {
     private final ActorTestKit kit =
             ActorTestKit.create(
                     ManualTime.config()
-                            .withFallback(ConfigFactory.parseString("akka.actor.provider = local")));
+                            .withFallback(
+                                    ConfigFactory.parseString("akka.actor.provider = local")));
     private final AtomicInteger passes = new AtomicInteger();
     private Journal journal;
 

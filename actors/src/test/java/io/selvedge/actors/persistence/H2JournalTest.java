@@ -149,8 +149,7 @@ class H2JournalTest extends JournalContract {
 
     /** A projection would skip an event whose ordering number is not higher than its offset. */
     @Test
-    void ordersNewEventsLastAfterAnUpgradeAndACrash(@TempDir Path directory)
-            throws Exception {
+    void ordersNewEventsLastAfterAnUpgradeAndACrash(@TempDir Path directory) throws Exception {
         var source = JournalDataSource.of(settings(directory));
         var previousRelease =
                 Flyway.configure()

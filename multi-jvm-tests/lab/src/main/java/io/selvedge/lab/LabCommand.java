@@ -16,8 +16,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -130,7 +130,8 @@ public final class LabCommand extends CommandGroup {
         } else if (kubernetes) {
             session.withOperator();
         }
-        Consumer<Lab> whenHealthy = tunnelsOnly ? _ -> {} : lab -> awaitQueries(lab, timeout, progress);
+        Consumer<Lab> whenHealthy =
+                tunnelsOnly ? _ -> {} : lab -> awaitQueries(lab, timeout, progress);
         if (MultiClusterManifest.isIn(path)) {
             return upClusters(session, path, !noJoin, timeout, progress, whenHealthy);
         }

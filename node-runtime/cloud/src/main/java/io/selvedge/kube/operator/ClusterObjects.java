@@ -251,7 +251,8 @@ public final class ClusterObjects implements ObjectListener {
     private Stream<Set<String>> names(IntentKind kind) {
         return switch (kind) {
             case FABRIC -> Stream.of(fabrics.keySet());
-            case NODE -> Stream.concat(Stream.of(nodes.keySet()), namesByPlacement.values().stream());
+            case NODE ->
+                    Stream.concat(Stream.of(nodes.keySet()), namesByPlacement.values().stream());
             case CLUSTER -> Stream.of(clusters.keySet());
             default -> Stream.empty();
         };

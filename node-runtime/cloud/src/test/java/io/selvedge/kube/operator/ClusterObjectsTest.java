@@ -93,7 +93,8 @@ class ClusterObjectsTest {
         update(IntentKind.NODE, name, labels, Map.of("status", status));
         var roles = new TreeSet<>(Set.of(Role.EDGE));
         nodes.put(
-                name, new Intent.NodeIntent(name, "", roles, "", "", "", new TreeSet<>(), List.of()));
+                name,
+                new Intent.NodeIntent(name, "", roles, "", "", "", new TreeSet<>(), List.of()));
     }
 
     private void update(

@@ -57,8 +57,8 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private static final Duration TICK = Duration.ofSeconds(1);
 
     /**
-     * The longest time between two evaluations while the actor is idle. Every event that can change the
-     * result ends the idle state.
+     * The longest time between two evaluations while the actor is idle. Every event that can change
+     * the result ends the idle state.
      */
     private static final long IDLE_EVALUATION_MILLIS = 20_000;
 

@@ -106,7 +106,8 @@ class AdaptiveTickerTest {
         stopping.spawn(
                 Behaviors.<String>setup(context ->
                         Behaviors.withTimers(timers -> {
-                            var created = new AdaptiveTicker<>(context, timers, TICK, TIMEOUT, TIMEOUT);
+                            var created =
+                                    new AdaptiveTicker<>(context, timers, TICK, TIMEOUT, TIMEOUT);
                             for (int i = 0; i < AdaptiveTicker.IDLE_AFTER_TICKS; i++) {
                                 created.endTick(true);
                             }
