@@ -15,7 +15,6 @@ import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.kube.status.KubeStatusWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -304,7 +303,10 @@ class KubernetesStatusIT {
         try {
             kubectl("delete", "community/line-1", "--wait=false");
             awaitEvent("Warning +Terminating +community/line-1");
-            assertThat(Files.readString(state.resolve("good"))).doesNotContain("line-1");
+            var restarted = new EffectiveIntentBuilder(state.resolve("good"), _ -> List.of());
+            assertThat(restarted.accepted().stream().map(object -> object.key()))
+                    .contains("Node node1")
+                    .doesNotContain("Community line-1");
         } finally {
             patch("community/line-1", "metadata: { finalizers: null }");
         }
