@@ -256,8 +256,18 @@ public final class FloodLimits {
 
     // Queues, connections and memory.
 
-    /** The default maximum number of senders that a rate limiter or an nftables set tracks. */
+    /** The default maximum number of senders that a rate limiter tracks. */
     public static final int MAX_SENDERS = 16_384;
+
+    /**
+     * The maximum number of senders in a large nftables set that packets fill.
+     *
+     * <p>Linux allocates the hash table of such a set for its size modulo 65,536, and scans the
+     * whole table every second. With this size, the table starts small and grows with its content.
+     * An empty set of size 65,535 would use 2 MiB ({@code
+     * findings/nft-empty-set-allocates-its-size.sh}).
+     */
+    public static final int MAX_NFT_SENDERS = 65_536;
 
     /**
      * The maximum total size, in bytes, of received gossip datagrams that are queued for

@@ -166,7 +166,7 @@ final class NftScript {
                 (name, seconds) ->
                         text.append(
                                 TIMEOUT_SET_FORMAT.formatted(
-                                        name, family, key, FloodLimits.MAX_SENDERS, seconds));
+                                        name, family, key, FloodLimits.MAX_NFT_SENDERS, seconds));
         // A sender's entry expires once the sender has been idle long enough for its token bucket
         // to be full again.
         declareSet.accept("gossip", FloodLimits.NFT_GOSSIP.refillSeconds() + 1);

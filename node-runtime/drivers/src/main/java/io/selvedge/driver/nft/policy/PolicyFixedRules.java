@@ -8,6 +8,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.Digests;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.DnsFallbackPlan;
+import io.selvedge.ratelimit.FloodLimits;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -125,7 +126,7 @@ record PolicyFixedRules(
             sets.put("open_macs", "type ifname . ether_addr");
             sets.put("mac_ports", "typeof iifname");
             Stream.of("used_macs", NODE_MACS).forEach(name -> sets.put(name, "typeof ether saddr"));
-            var dynamic = "; size 65535; flags dynamic";
+            var dynamic = "; size " + FloodLimits.MAX_NFT_SENDERS + "; flags dynamic";
             sets.put(SENDERS, "type ifname . ether_addr" + dynamic);
             sets.put("sender_ports", "typeof iifname" + dynamic);
             sets.put("sender_macs", "typeof ether saddr" + dynamic);
