@@ -7,13 +7,25 @@ import io.selvedge.model.IkeKey;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
+import java.security.MessageDigest;
 import java.security.PrivateKey;
 import java.security.Signature;
+import java.security.interfaces.ECPublicKey;
+import java.security.spec.ECGenParameterSpec;
+import java.security.spec.ECParameterSpec;
 import java.security.spec.X509EncodedKeySpec;
+import java.util.Arrays;
+import org.bouncycastle.crypto.params.ECDomainParameters;
+import org.bouncycastle.crypto.params.ECPublicKeyParameters;
+import org.bouncycastle.crypto.signers.ECDSASigner;
+import org.bouncycastle.crypto.signers.StandardDSAEncoding;
+import org.bouncycastle.math.ec.custom.sec.SecP256R1Curve;
 
 /**
  * Proves that the owner of a node's record key and IKE key allows a specific authority to grant
@@ -32,6 +44,11 @@ public final class ProofOfPossession {
             "selvedge possession 1\0".getBytes(StandardCharsets.US_ASCII);
 
     private static final int RECORD_SIGNATURE_SIZE = 64;
+
+    /** The size of the record key's signature and the longest DER encoding of a P-256 signature. */
+    private static final int MAX_PROOF_SIZE = RECORD_SIGNATURE_SIZE + 72;
+
+    private static final ECDomainParameters P256 = p256();
 
     private ProofOfPossession() {}
 
@@ -63,7 +80,7 @@ public final class ProofOfPossession {
 
     /**
      * Returns whether the proof shows that the owner of both keys allows the authority to grant
-     * them.
+     * them. The IKE key must be a P-256 key.
      */
     public static boolean verify(
             RecordPublicKey authority,
@@ -71,7 +88,7 @@ public final class ProofOfPossession {
             IkeKey ike,
             Bytes proof,
             SignatureVerifier verifier) {
-        if (proof.size() <= RECORD_SIGNATURE_SIZE) {
+        if (proof.size() <= RECORD_SIGNATURE_SIZE || proof.size() > MAX_PROOF_SIZE) {
             return false;
         }
         byte[] both = proof.toArray();
@@ -101,18 +118,38 @@ public final class ProofOfPossession {
                         verifier);
     }
 
+    /**
+     * Uses Bouncy Castle, because a connector verifies the proof of every node, and the JDK's P-256
+     * arithmetic is several times slower on the client compiler.
+     */
     private static boolean verifyIkeSignature(IkeKey ike, Bytes signingInput, byte[] proof) {
         try {
-            var key =
-                    KeyFactory.getInstance("EC")
-                            .generatePublic(new X509EncodedKeySpec(ike.spki().toArray()));
-            var verification = Signature.getInstance("SHA256withECDSA");
-            verification.initVerify(key);
-            verification.update(signingInput.toArray());
-            return verification.verify(
-                    proof, RECORD_SIGNATURE_SIZE, proof.length - RECORD_SIGNATURE_SIZE);
-        } catch (GeneralSecurityException noKeyOrNoSignature) {
+            var spki = new X509EncodedKeySpec(ike.spki().toArray());
+            var key = (ECPublicKey) KeyFactory.getInstance("EC").generatePublic(spki);
+            var w = key.getW();
+            var point = P256.getCurve().validatePoint(w.getAffineX(), w.getAffineY());
+            var der = Arrays.copyOfRange(proof, RECORD_SIGNATURE_SIZE, proof.length);
+            var signature = StandardDSAEncoding.INSTANCE.decode(P256.getN(), der);
+            var digest = MessageDigest.getInstance("SHA-256").digest(signingInput.toArray());
+            var ecdsa = new ECDSASigner();
+            ecdsa.init(false, new ECPublicKeyParameters(point, P256));
+            return ecdsa.verifySignature(digest, signature[0], signature[1]);
+        } catch (GeneralSecurityException | IOException | RuntimeException noKeyOrNoSignature) {
             return false;
+        }
+    }
+
+    /** Avoids Bouncy Castle's table of named curves, which loads a class for each curve. */
+    private static ECDomainParameters p256() {
+        try {
+            var parameters = AlgorithmParameters.getInstance("EC");
+            parameters.init(new ECGenParameterSpec("secp256r1"));
+            var g = parameters.getParameterSpec(ECParameterSpec.class).getGenerator();
+            var curve = new SecP256R1Curve();
+            return new ECDomainParameters(
+                    curve, curve.createPoint(g.getAffineX(), g.getAffineY()), curve.getOrder());
+        } catch (GeneralSecurityException missing) {
+            throw new IllegalStateException("this JDK does not support P-256 keys", missing);
         }
     }
 

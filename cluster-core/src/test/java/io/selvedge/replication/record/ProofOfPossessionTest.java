@@ -13,12 +13,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.IkeKey;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.testing.TestKeys;
 import java.security.SecureRandom;
+import java.util.Arrays;
+import java.util.List;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -51,6 +55,39 @@ class ProofOfPossessionTest {
         assertThat(verifies(owner, edge, ike, mismatched))
                 .as("the proof was signed with a different IKE key")
                 .isFalse();
+    }
+
+    @Test
+    void acceptsSignaturesOfEveryLength() {
+        // The DER encoding is one byte longer for each of the two integers whose first bit is set.
+        var sizes = new TreeSet<Integer>();
+        while (!sizes.containsAll(List.of(134, 135, 136))) {
+            var next = ProofOfPossession.prove(edge, ike.ikeKey(), ike.privateKey(), owner.key());
+            assertThat(verifies(owner, edge, ike, next)).isTrue();
+            sizes.add(next.size());
+        }
+    }
+
+    @Test
+    void rejectsProofWithChangedOrMissingBytes() {
+        for (int i = 64; i < proof.size(); i++) {
+            var changed = proof.toArray();
+            changed[i] ^= 1;
+            assertThat(verifies(owner, edge, ike, Bytes.of(changed))).as("byte %d", i).isFalse();
+            assertThat(verifies(owner, edge, ike, Bytes.of(Arrays.copyOf(proof.toArray(), i))))
+                    .as("%d bytes", i)
+                    .isFalse();
+        }
+    }
+
+    @Test
+    void rejectsIkeKeyThatIsNotOnTheCurve() {
+        var spki = ike.ikeKey().spki().toArray();
+        spki[spki.length - 1] ^= 1;
+        var invalid = new IkeKeys(ike.privateKey(), new IkeKey(Bytes.of(spki)));
+        var signed = ProofOfPossession.prove(edge, invalid.ikeKey(), ike.privateKey(), owner.key());
+
+        assertThat(verifies(owner, edge, invalid, signed)).isFalse();
     }
 
     @Test
