@@ -23,18 +23,19 @@ import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
 
 /**
- * Removes unused content from the library jars that an edge node loads, to reduce the node's memory use and startup time.
+ * Removes unused content from the library jars that a node loads, to reduce the node's memory use and startup time.
  */
 void main(String[] args) throws IOException {
     var directory = Path.of(args[0]);
     var names = new TreeSet<String>();
     try (var edge = Files.newDirectoryStream(directory, "edge-*.jar");
-            var signed = Files.newDirectoryStream(directory, "bc*.jar")) {
+            // Bouncy Castle's jars are signed, and the others have serializable lambdas.
+            var cloud = Files.newDirectoryStream(directory, "{bc,akka-,slick,spray-,actors-,cloud-}*.jar")) {
         for (var jar : edge) {
             names.add(jar.getFileName().toString());
             names.addAll(classPath(jar));
         }
-        signed.forEach(jar -> names.add(jar.getFileName().toString()));
+        cloud.forEach(jar -> names.add(jar.getFileName().toString()));
     }
     var markers = Files.createDirectories(directory.resolveSibling("lean"));
     var program = Files.getLastModifiedTime(Path.of(args[1]));
