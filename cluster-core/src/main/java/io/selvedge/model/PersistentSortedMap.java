@@ -157,7 +157,7 @@ public final class PersistentSortedMap<K extends Comparable<? super K>, V> exten
      * @throws ClassCastException if the key has another type than the keys of the map
      */
     @Override
-    @SuppressWarnings("unchecked")
+    @SuppressWarnings("unchecked") // a key of another type fails in compareTo, as in a TreeMap
     public @Nullable V get(@Nullable Object key) {
         return key == null ? null : AvlTree.get(root, (K) key);
     }

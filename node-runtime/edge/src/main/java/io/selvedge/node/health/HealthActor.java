@@ -228,7 +228,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         ticker =
                 new AdaptiveTicker<>(
                         context, timers, new Tick(), TICK, AdaptiveTicker.IDLE_INTERVAL);
-        deps.statusRegistry().onChange(ticker::wake);
+        deps.statusRegistry().onChange("health", ticker::wake);
     }
 
     public static Behavior<Command> create(Dependencies deps) {

@@ -245,7 +245,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                         new ScanUnderlay(),
                         UNDERLAY_POLL,
                         AddressScanSchedule.INTERVAL);
-        statusRegistry.onChange(scanTicker::wake);
+        statusRegistry.onChange("replication", scanTicker::wake);
         actor.tell(new ScanUnderlay());
         try {
             core.accept(

@@ -32,7 +32,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -167,7 +166,7 @@ public final class StatusRegistry {
 
     private final FlightRecorder flightRecorder = new FlightRecorder(MonotonicClock::nowMillis);
     private final FloodDetector floodDetector = new FloodDetector(this::rateClassOf);
-    private final List<Runnable> changeListeners = new CopyOnWriteArrayList<>();
+    private final Map<String, Runnable> changeListeners = new ConcurrentSkipListMap<>();
     private final ActiveFaults faults = new ActiveFaults();
     private final ActiveFaults warnings = new ActiveFaults();
     private final Heartbeats heartbeats = new Heartbeats(System::nanoTime);
@@ -305,15 +304,15 @@ public final class StatusRegistry {
     /**
      * Registers a listener for the changes that idle components must react to: those of the paths,
      * the faults, the throttled peers and the host's network. The listener runs on any thread and
-     * must return quickly.
+     * must return quickly. It replaces the listener that the component registered before a restart.
      */
-    public void onChange(Runnable listener) {
-        changeListeners.add(listener);
+    public void onChange(String component, Runnable listener) {
+        changeListeners.put(component, listener);
     }
 
     /** Runs the listeners of {@link #onChange}. */
     public void notifyChange() {
-        changeListeners.forEach(Runnable::run);
+        changeListeners.values().forEach(Runnable::run);
     }
 
     public DnsServerState dnsState() {

@@ -155,7 +155,7 @@ public final class UplinkController implements AutoCloseable {
 
     /** Registers a listener that runs, on any thread, when {@link #isIdle} may have changed. */
     void onChange(Runnable listener) {
-        statusRegistry.onChange(listener);
+        statusRegistry.onChange("uplinks", listener);
     }
 
     private List<IpAddress> exhaustedAddresses() {
