@@ -62,13 +62,17 @@ record BuildComparison(MeasurementSeries current, @Nullable MeasurementSeries ba
                     now.get(i).label(),
                     before.get(i).text(),
                     now.get(i).text(),
-                    (before.get(i).isLowerBound() ? "below " : "")
-                            + String.format(
-                                    Locale.ROOT,
-                                    "%.2f",
-                                    now.get(i).value() / before.get(i).value()));
+                    ratioText(now.get(i), before.get(i)));
         }
         return table.toString();
+    }
+
+    private static String ratioText(Measurement now, Measurement before) {
+        if (before.value() == 0) {
+            return "-";
+        }
+        return (before.isLowerBound() ? "below " : "")
+                + String.format(Locale.ROOT, "%.2f", now.value() / before.value());
     }
 
     /** Returns the results as the JSON document that {@code docs/reference/cli.md} describes. */
@@ -78,6 +82,9 @@ record BuildComparison(MeasurementSeries current, @Nullable MeasurementSeries ba
             var ratios = new LinkedHashMap<String, Object>();
             var before = baseline.medians();
             for (int i = 0; i < before.size(); i++) {
+                if (before.get(i).value() == 0) {
+                    continue;
+                }
                 double ratio = current.medians().get(i).value() / before.get(i).value();
                 ratios.put(
                         before.get(i).name() + (before.get(i).isLowerBound() ? "AtMost" : ""),

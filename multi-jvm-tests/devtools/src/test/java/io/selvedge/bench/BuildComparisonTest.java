@@ -68,6 +68,13 @@ class BuildComparisonTest {
     }
 
     @Test
+    void omitsRatioToZero() {
+        var compared = new BuildComparison(CURRENT, series("e24c6b9", 0));
+        assertThat(compared.document().get("ratios")).isEqualTo(Map.of());
+        assertThat(compared.table().lines().skip(1)).hasSize(2).allMatch(row -> row.endsWith(" -"));
+    }
+
+    @Test
     void omitsRatiosWithoutBaseline() {
         var alone = new BuildComparison(CURRENT, null);
         assertThat(alone.document()).containsOnlyKeys("current");
