@@ -109,9 +109,10 @@
                 <classpath/>
                 <argument>org.openjdk.jmh.Main</argument>
                 <argument>${bench}</argument>
-                <argument>-p</argument>
+                <!-- The plugin would take the short form of this option for the module path. -->
+                <argument>--p</argument>
                 <argument>edges=${bench.edges}</argument>
-                <argument>-p</argument>
+                <argument>--p</argument>
                 <argument>community=${bench.community}</argument>
               </arguments>
             </configuration>
