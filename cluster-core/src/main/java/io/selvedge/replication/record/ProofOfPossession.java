@@ -7,7 +7,6 @@ import io.selvedge.model.IkeKey;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.AlgorithmParameters;
@@ -134,7 +133,8 @@ public final class ProofOfPossession {
             var ecdsa = new ECDSASigner();
             ecdsa.init(false, new ECPublicKeyParameters(point, P256));
             return ecdsa.verifySignature(digest, signature[0], signature[1]);
-        } catch (GeneralSecurityException | IOException | RuntimeException noKeyOrNoSignature) {
+        } catch (Exception malformedKeyOrSignature) {
+            // Both decoders read from memory, so each exception means that the input is malformed.
             return false;
         }
     }
