@@ -55,3 +55,6 @@
 {{- range list "keepalived" "cert" "fabDNS" "serviceHub" }}{{ if get $.Values . }}
   {{ . }}{{ end }}{{ end }}
 {{- end }}
+
+{{- /* The value is missing after an upgrade with --reuse-values from a release that did not have it. */}}
+{{- define "selvedge.authorityHeapMiB" }}{{ int (.Values.cluster.authorityHeapMiB | default 256) }}{{ end }}

@@ -160,7 +160,9 @@ public final class JdbcAuditReplay implements AuditReplay {
         if (facts > maxFacts) {
             throw new AuditUnavailable(
                     ("the fabric's state has more than %d entries, which do not fit into this"
-                                    + " node's heap; set a larger -Xmx in its cloud.jvmoptions")
+                                    + " node's heap; raise the Helm value"
+                                    + " cluster.authorityHeapMiB, or -Xmx in cloud.jvmoptions on a"
+                                    + " host without Kubernetes")
                             .formatted(maxFacts));
         }
     }

@@ -90,6 +90,7 @@ class HelmIT {
         checkLeastPrivilege();
         checkKubectlPlugin();
         checkRollingUpdateLosesNoPackets();
+        checkUpgradeRaisedHeap();
         checkEdgeDoesNotDependOnMetaServer();
         checkServicesAndAgentSurviveKubeEdgeFaults();
         checkRestoreAfterConnectorDiskLoss();
@@ -175,6 +176,13 @@ class HelmIT {
         }
     }
 
+    private void checkUpgradeRaisedHeap() throws IOException {
+        var cmdline = Path.of("/proc/" + lab().process("cloud1").pid().orElseThrow(), "cmdline");
+        assertThat(Files.readString(cmdline).split("\0", -1))
+                .as("the configured heap overrides the default in cloud.jvmoptions")
+                .containsSubsequence("@/usr/lib/selvedge/dist/cloud.jvmoptions", "-Xmx320m");
+    }
+
     private void checkKubectlPlugin() {
         assertThat(sh("kubectl selvedge cluster-info")).contains("beijing", "10.244.0.0/16");
         assertThat(sh("kubectl selvedge images"))
@@ -241,7 +249,8 @@ class HelmIT {
             var start = Instant.now();
             sh(
                     UPGRADE
-                            + "--values deploy/chart/frameworks/kubeedge.yaml --set image.tag=next && kubectl selvedge rollout");
+                            + "--values deploy/chart/frameworks/kubeedge.yaml --set image.tag=next"
+                            + " --set cluster.authorityHeapMiB=320 && kubectl selvedge rollout");
             assertThat(sh("kubectl selvedge images").lines().skip(1))
                     .hasSize(3)
                     .allMatch(line -> line.matches(".*:next .*:next"));
