@@ -112,6 +112,7 @@ record LargeClusterBenchmark(
         if (lab.hasKubernetes()) {
             var directory = Files.createDirectory(lab.files().resolve("crowd"));
             synthetic.write(directory);
+            SyntheticServices.releaseClusterIps(lab);
             lab.runKubectl("create", "--validate=false", "-f", directory.toString());
         } else {
             synthetic.write(lab.intentDirectory());

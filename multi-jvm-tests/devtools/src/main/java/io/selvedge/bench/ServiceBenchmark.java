@@ -60,6 +60,7 @@ record ServiceBenchmark(ProgressPrinter progress) implements Benchmark {
             var results = new ArrayList<>(List.of(reboot(lab)));
             lab.faultInjector().powerOff("edge2");
             lab.process("cloud1").kill();
+            SyntheticServices.releaseClusterIps(lab);
             try (var edge = new EdgeUnderTest(lab);
                     var proxy = new KubeProxyBaseline(lab, lab.netns("cloud1-proxy"), programs)) {
                 progress.print("measuring the edge without services");

@@ -75,6 +75,18 @@ record SyntheticServices(int size) {
     }
 
     /**
+     * Deletes the Services that the cloud node has created, whose random ClusterIPs may be those of
+     * synthetic services. The cloud node must be stopped, because it would create them again.
+     */
+    static void releaseClusterIps(Lab lab) {
+        lab.runKubectl(
+                "delete",
+                "services",
+                "--all-namespaces",
+                "--selector=app.kubernetes.io/managed-by=selvedge-imports");
+    }
+
+    /**
      * Creates the services in a lab's API server, except for the first {@code existing} services,
      * which already exist.
      */
