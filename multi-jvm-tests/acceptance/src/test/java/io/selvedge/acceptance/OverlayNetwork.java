@@ -282,13 +282,12 @@ final class OverlayNetwork implements AutoCloseable {
             }
             NetworkNamespace.wire(host, "veth0", pod, "eth0");
             lines.add("link set veth0 master cni0 mtu 1400");
-            host.exec("ip -batch -", String.join("\n", lines) + "\n");
-            pod.exec(
-                    "ip -batch -",
+            host.ip(lines.toArray(String[]::new));
+            pod.ip(
                     """
                     link set eth0 mtu 1400
                     address add %s/24 dev eth0
-                    address add %s/64 dev eth0 nodad
+                    address add %s/64 dev eth0
                     route add default via %s
                     route add ::/0 via %s
                     """

@@ -35,16 +35,18 @@ class SocketPingerNetnsIT extends PingerContract {
 
     @BeforeEach
     void connect() {
+        node.exec("sysctl -q -w net.ipv6.conf.default.accept_dad=0");
+        peer.exec("sysctl -q -w net.ipv6.conf.default.accept_dad=0");
         NetworkNamespace.wire(node, "eth0", peer, "eth0");
         var script =
                 """
                 link set eth0 address 02:00:00:00:00:0%1$d
                 address add 192.0.2.%1$d/24 dev eth0
-                address add 2001:db8::%1$d/64 dev eth0 nodad
+                address add 2001:db8::%1$d/64 dev eth0
                 neighbour add 2001:db8::%2$d lladdr 02:00:00:00:00:0%2$d dev eth0
                 """;
-        node.exec("ip -batch -", script.formatted(1, 2));
-        peer.exec("ip -batch -", script.formatted(2, 1));
+        node.ip(script.formatted(1, 2));
+        peer.ip(script.formatted(2, 1));
     }
 
     @AfterEach

@@ -61,39 +61,35 @@ class FilterNetnsIT {
         NetworkNamespace.wire(node, "ipsec0", peer, "ipsec0");
         NetworkNamespace.wire(node, "eth0", underlay, "eth0");
         node.exec("sysctl -q -w net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1");
-        runIp(
-                node,
+        node.ip(
                 "link add selvedge0 type bridge",
                 "link set selvedge0 up",
                 "address add 100.71.0.11/32 dev selvedge0",
                 "address add 10.244.1.1/24 dev cni0",
-                "address add fd44:0:0:1::1/64 dev cni0 nodad",
+                "address add fd44:0:0:1::1/64 dev cni0",
                 "address add 192.0.2.1/24 dev eth0",
                 "route add default via 192.0.2.2",
                 "route add 10.96.0.0/16 dev selvedge0",
                 "route add 100.71.0.12 dev ipsec0 src 100.71.0.11",
                 "route add 10.244.0.0/16 via 100.71.0.12 dev ipsec0 onlink src 10.244.1.1",
-                "address add fd44:ffff::1/64 dev ipsec0 nodad",
+                "address add fd44:ffff::1/64 dev ipsec0",
                 "route add fd44::/48 via fd44:ffff::2");
-        runIp(
-                pod,
+        pod.ip(
                 "address add 10.244.1.10/24 dev eth0",
-                "address add fd44:0:0:1::10/64 dev eth0 nodad",
+                "address add fd44:0:0:1::10/64 dev eth0",
                 "route add default via 10.244.1.1",
-                "-6 route add default via fd44:0:0:1::1");
-        runIp(
-                peer,
+                "route add ::/0 via fd44:0:0:1::1");
+        peer.ip(
                 "address add 100.71.0.12/32 dev lo",
                 "address add 10.244.2.10/32 dev lo",
                 "address add 10.244.3.10/32 dev lo",
                 "address add fd44:0:0:2::10/128 dev lo",
                 "address add fd44:0:0:3::10/128 dev lo",
-                "address add fd44:ffff::2/64 dev ipsec0 nodad",
+                "address add fd44:ffff::2/64 dev ipsec0",
                 "route add 100.71.0.11 dev ipsec0 src 100.71.0.12",
                 "route add 10.244.1.0/24 via 100.71.0.11 dev ipsec0 onlink src 10.244.2.10",
                 "route add fd44:0:0:1::/64 via fd44:ffff::1");
-        runIp(
-                underlay,
+        underlay.ip(
                 "address add 192.0.2.2/24 dev eth0",
                 "address add 10.244.2.77/32 dev lo",
                 "route add 10.244.1.0/24 via 192.0.2.1");
@@ -212,9 +208,8 @@ class FilterNetnsIT {
         var planned = defaultResources();
         planned.add(new FilterResource.FabricCidr(Cidr.parse("fd71::/64")));
         applyPlan(planned);
-        runIp(node, "address add fd71::11/128 dev selvedge0 nodad");
-        runIp(
-                peer,
+        node.ip("address add fd71::11/128 dev selvedge0");
+        peer.ip(
                 "address add 100.71.0.13/32 dev lo",
                 "address add fd71::12/128 dev lo",
                 "address add fd71::13/128 dev lo");
@@ -454,12 +449,6 @@ class FilterNetnsIT {
 
     private long dropped(String counter) throws IOException {
         return driver().read().getOrDefault(counter, new NftCounter(-1, -1)).packets();
-    }
-
-    private static void runIp(NetworkNamespace namespace, String... lines) {
-        for (var line : lines) {
-            namespace.exec("ip " + line);
-        }
     }
 
     /** Installs a counter for incoming packets that are destined for the given addresses. */

@@ -4,6 +4,7 @@ package io.selvedge.driver.testing;
 
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static org.awaitility.Awaitility.await;
 
 import io.selvedge.driver.CommandRunner;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -69,6 +71,22 @@ public final class NetworkNamespace implements AutoCloseable {
 
     public String exec(String command, String input) {
         return run(commands, input, command);
+    }
+
+    /**
+     * Runs {@code ip} commands, one per line, and waits until every IPv6 address is usable.
+     *
+     * <p>The kernel activates a new IPv6 address asynchronously, even if duplicate address
+     * detection is disabled. Until then, a socket cannot bind to the address. Do not use the {@code
+     * nodad} flag instead of this method: the bind then succeeds, but the first packets can be
+     * lost. To shorten the wait, set {@code accept_dad} to 0 before creating the devices.
+     */
+    public void ip(String... lines) {
+        exec("ip -batch -", String.join("\n", lines) + "\n");
+        await("usable IPv6 addresses in " + name)
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(10))
+                .until(() -> exec("ip -6 address show tentative"), String::isBlank);
     }
 
     /** Runs a command inside this namespace and returns whether it exited with status 0. */

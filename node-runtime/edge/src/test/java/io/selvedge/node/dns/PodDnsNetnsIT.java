@@ -69,8 +69,7 @@ class PodDnsNetnsIT {
         Stream.of(node, pod)
                 .forEach(each -> each.exec("sysctl -q -w net.ipv6.conf.default.accept_dad=0"));
         NetworkNamespace.wire(node, "cni0", pod, "eth0");
-        node.exec(
-                "ip -batch -",
+        node.ip(
                 """
                 address add 10.244.1.1/24 dev cni0
                 address add fd44::1/64 dev cni0
@@ -83,8 +82,7 @@ class PodDnsNetnsIT {
                 PATH.pods().stream()
                         .map(each -> Objects.requireNonNull(each.probeAddress()))
                         .toList();
-        pod.exec(
-                "ip -batch -",
+        pod.ip(
                 """
                 address add %s/24 dev eth0
                 address add %s/64 dev eth0

@@ -110,8 +110,7 @@ class PolicyTableNetnsIT {
         }
         node.exec("ip -batch -", links.toString());
         wires.exec("ip -batch -", peers.toString());
-        node.exec(
-                "ip -batch -",
+        node.ip(
                 """
                 address add 10.244.1.1/24 dev cni0
                 address add fd00:1::1/64 dev cni0

@@ -66,16 +66,14 @@ class DnsFallbackNetnsIT {
         node.exec("sysctl -w net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1");
         NetworkNamespace.wire(pod, "eth0", node, "cni0");
         NetworkNamespace.wire(node, "ipsec0", connector, "ipsec0");
-        pod.exec(
-                "ip -batch -",
+        pod.ip(
                 """
                 address add 10.244.1.2/24 dev eth0
                 address add fd00:1::2/64 dev eth0
                 route add default via 10.244.1.1
                 route add default via fd00:1::1
                 """);
-        node.exec(
-                "ip -batch -",
+        node.ip(
                 """
                 address add 10.244.1.1/24 dev cni0
                 address add fd00:1::1/64 dev cni0
@@ -85,8 +83,7 @@ class DnsFallbackNetnsIT {
                 address add fd00:2::2/64 dev ipsec0
                 route add 10.96.0.0/16 dev ipsec0
                 """);
-        connector.exec(
-                "ip -batch -",
+        connector.ip(
                 """
                 address add 10.244.0.1/24 dev ipsec0
                 address add fd00:2::1/64 dev ipsec0

@@ -42,8 +42,7 @@ final class ServiceTestTopology implements AutoCloseable {
         NetworkNamespace.wire(node, "eth0", lan, "eth0");
         node.exec(
                 "sysctl -q -w net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1 net.ipv4.conf.all.send_redirects=0 net.ipv4.conf.default.send_redirects=0");
-        ip(
-                node,
+        node.ip(
                 """
                 link add selvedge0 up type bridge
                 link add cni0 up type bridge
@@ -67,8 +66,8 @@ final class ServiceTestTopology implements AutoCloseable {
                 route add 2001:db8:7::/64 via 2001:db8::2
                 """);
         for (int host = 10; host <= 11; host++) {
-            ip(
-                    host == 10 ? pod : secondPod,
+            var namespace = host == 10 ? pod : secondPod;
+            namespace.ip(
                     """
                     address add 10.244.1.%d/24 dev eth0
                     address add fd44:0:0:1::%1$d/64 dev eth0
@@ -77,8 +76,7 @@ final class ServiceTestTopology implements AutoCloseable {
                     """
                             .formatted(host));
         }
-        ip(
-                peer,
+        peer.ip(
                 """
                 address add 10.244.2.1/32 dev lo
                 address add 10.244.2.10/32 dev lo
@@ -89,8 +87,7 @@ final class ServiceTestTopology implements AutoCloseable {
                 route add 10.244.1.0/24 via 10.244.1.1 dev ipsec0 onlink src 10.244.2.10
                 route add fd44:0:0:1::/64 via fe80::1 dev ipsec0
                 """);
-        ip(
-                lan,
+        lan.ip(
                 """
                 address add 192.0.2.2/24 dev eth0
                 address add 2001:db8::2/64 dev eth0
@@ -151,10 +148,6 @@ final class ServiceTestTopology implements AutoCloseable {
     void startEchoServers(NetworkNamespace namespace, String... addresses) {
         Stream.of(addresses)
                 .forEach(address -> servers.add(namespace.inside(() -> new EchoServer(address))));
-    }
-
-    private static void ip(NetworkNamespace namespace, String lines) {
-        namespace.exec("ip -batch -", lines);
     }
 
     private List<NetworkNamespace> all() {
