@@ -52,8 +52,9 @@ public record Netns(String name) {
                     enter();
                     return task.call();
                 });
-        Thread.ofPlatform().daemon().start(future);
         try {
+            // Waking a virtual thread in get() could start a carrier thread inside the namespace.
+            Thread.ofPlatform().daemon().start(future).join();
             return future.get();
         } catch (ExecutionException failed) {
             throw new LabException(

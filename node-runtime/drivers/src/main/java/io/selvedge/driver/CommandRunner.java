@@ -51,7 +51,8 @@ public record CommandRunner(List<String> prefix, Duration timeout) {
     /**
      * Runs a task in the network namespace in which this runner starts programs, and returns its
      * result. This is much cheaper than running a program there. Sockets that the task opens remain
-     * in the namespace. The task must not start threads, because they would remain there too.
+     * in the namespace. The task must not start threads, because they would remain there too. It
+     * must not wake virtual threads either, because that can start a carrier thread.
      *
      * <p>Only the namespaces of {@link #inNamespace} are recognized. Without one, the task runs on
      * the calling thread.
@@ -66,18 +67,17 @@ public record CommandRunner(List<String> prefix, Duration timeout) {
                     }
                     return task.call();
                 });
-        if (path.isPresent()) {
-            try {
-                Thread.ofPlatform().name("namespace").daemon().start(result);
-            } catch (OutOfMemoryError noThread) {
-                throw new IOException(
-                        "failed to start a thread; check the limit of tasks", noThread);
-            }
-        } else {
-            result.run();
-        }
         try {
+            if (path.isPresent()) {
+                // Wait for the thread and not for the result. To wake a virtual thread that waits
+                // for the result, the thread could start a carrier thread inside the namespace.
+                Thread.ofPlatform().name("namespace").daemon().start(result).join();
+            } else {
+                result.run();
+            }
             return result.get();
+        } catch (OutOfMemoryError noThread) {
+            throw new IOException("failed to start a thread; check the limit of tasks", noThread);
         } catch (ExecutionException failed) {
             throw failed.getCause() instanceof IOException cause
                     ? cause
