@@ -34,6 +34,8 @@ public final class NftServiceTable implements ServiceTable {
     public static final String NAME = "selvedge-services";
     public static final String TABLE = "inet " + NAME;
 
+    private static final int MAX_AFFINITY_PASSES = 10;
+
     private static final Pattern OBJECT_HEADER =
             Pattern.compile("(?m)^\\t(?:chain|set|map|counter|quota|flowtable) (\\S+) \\{");
 
@@ -233,7 +235,32 @@ public final class NftServiceTable implements ServiceTable {
     }
 
     private int removeStale(StaleFlowFinder stale) throws IOException {
-        return transact(stale.clients(sets), List.of()) + stale.deleteUdpFlows(netlink, commands);
+        // A remaining affinity entry would send a deleted UDP flow to the same backend again.
+        return removeStaleClients(stale) + stale.deleteUdpFlows(netlink, commands);
+    }
+
+    /**
+     * Removes stale session affinity entries until a read finds none. The kernel deletes expired
+     * entries concurrently, which can make a read skip other entries or make a transaction fail.
+     */
+    private int removeStaleClients(StaleFlowFinder stale) throws IOException {
+        int removed = 0;
+        for (int pass = 1; pass <= MAX_AFFINITY_PASSES; pass++) {
+            var clients = stale.clients(sets);
+            if (clients.isEmpty()) {
+                break;
+            }
+            try {
+                sets.removeIfPresent(clients);
+                generation++;
+                removed += clients.size();
+            } catch (Netlink.RejectedException rejected) {
+                if (pass == MAX_AFFINITY_PASSES) {
+                    throw rejected;
+                }
+            }
+        }
+        return removed;
     }
 
     private int transact(Collection<NftServiceElement> remove, Collection<NftServiceElement> add)

@@ -8,6 +8,7 @@ import io.selvedge.model.Bytes;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -62,14 +63,34 @@ record NftSetNetlinkClient(Netlink netlink) {
      */
     void write(Collection<NftServiceElement> remove, Collection<NftServiceElement> add)
             throws IOException {
-        var request = new NetlinkRequest().message(BATCH_BEGIN, 0, 0, NFTABLES >> 8);
-        write(request, DELSETELEM, remove);
-        write(request, NEWSETELEM, add);
+        var request = beginBatch();
+        write(request, DELSETELEM, 0, remove);
+        write(request, NEWSETELEM, NetlinkRequest.CREATE, add);
+        commit(request);
+    }
+
+    /**
+     * Removes set elements in one transaction, including elements that have expired since they were
+     * read. The transaction first adds the elements, because the kernel can ignore a missing
+     * element only since Linux 6.3 (NFT_MSG_DESTROYSETELEM).
+     */
+    void removeIfPresent(Set<NftServiceElement> elements) throws IOException {
+        var request = beginBatch();
+        write(request, NEWSETELEM, 0, elements);
+        write(request, DELSETELEM, 0, elements);
+        commit(request);
+    }
+
+    private static NetlinkRequest beginBatch() {
+        return new NetlinkRequest().message(BATCH_BEGIN, 0, 0, NFTABLES >> 8);
+    }
+
+    private void commit(NetlinkRequest request) throws IOException {
         netlink.execute(request.acknowledged().message(BATCH_END, 0, 0, NFTABLES >> 8), _ -> {});
     }
 
     private static void write(
-            NetlinkRequest request, int type, Collection<NftServiceElement> elements) {
+            NetlinkRequest request, int type, int flags, Collection<NftServiceElement> elements) {
         NftServiceElement first = null;
         int written = 0;
         for (var each : elements.stream().sorted(BY_SET).toList()) {
@@ -79,13 +100,7 @@ record NftSetNetlinkClient(Netlink netlink) {
                 if (first != null) {
                     request.end();
                 }
-                startMessage(
-                                request,
-                                type,
-                                type == NEWSETELEM ? NetlinkRequest.CREATE : 0,
-                                each.set(),
-                                each.v6())
-                        .begin(ELEMENTS);
+                startMessage(request, type, flags, each.set(), each.v6()).begin(ELEMENTS);
                 first = each;
                 written = 1;
             }

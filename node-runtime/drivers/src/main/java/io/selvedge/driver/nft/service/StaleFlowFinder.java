@@ -19,7 +19,6 @@ import io.selvedge.plan.service.ServiceFrontend.Protocol;
 import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -141,8 +140,8 @@ final class StaleFlowFinder {
     }
 
     /** Returns the session affinity elements that point to removed backends. */
-    List<NftServiceElement> clients(NftSetNetlinkClient sets) throws IOException {
-        var stale = new ArrayList<NftServiceElement>();
+    Set<NftServiceElement> clients(NftSetNetlinkClient sets) throws IOException {
+        var stale = new HashSet<NftServiceElement>();
         for (boolean v6 :
                 fullSync || !clients.isEmpty() ? List.of(false, true) : List.<Boolean>of()) {
             var ports = byKey(sets, NftServiceSet.CLIENT_PORTS, v6);

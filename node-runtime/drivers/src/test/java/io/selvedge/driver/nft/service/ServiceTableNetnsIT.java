@@ -620,6 +620,34 @@ class ServiceTableNetnsIT extends ServiceTableContract {
     }
 
     @Test
+    void removesEndpointWhileItsSessionAffinityEntriesExpire() throws IOException {
+        var both = frontend(CLUSTER_IP, VIP, TCP, 80, 600, "10.244.1.10", "10.244.2.10");
+        var one = frontend(CLUSTER_IP, VIP, TCP, 80, 600, "10.244.1.10");
+        syncAll(both);
+        // One client's entries expire every 4 ms, which is less than reading the maps takes.
+        var clients = new ArrayList<String>();
+        for (int i = 1; i <= 5_000; i++) {
+            clients.add(
+                    "10.7.%d.%d . %s . tcp . 80 timeout %dms : VALUE"
+                            .formatted(i / 256, i % 256, VIP, 4 * i));
+        }
+        clients.add("10.8.0.1 . %s . tcp . 80 timeout 600s : VALUE".formatted(VIP));
+        var add =
+                "add element %s MAP { %s }\n"
+                        .formatted(NftServiceTable.TABLE, String.join(", ", clients));
+        host.node.exec(
+                "nft -f -",
+                add.replace("MAP", "clients4").replace("VALUE", "10.244.2.10")
+                        + add.replace("MAP", "client_ports4").replace("VALUE", "8080")
+                        + add.replace("MAP", "client_fronts4").replace("VALUE", VIP));
+
+        table.change(List.of(both), List.of(one));
+
+        assertThat(host.node.exec("nft list map " + NftServiceTable.TABLE + " clients4"))
+                .doesNotContain("10.244.2.10");
+    }
+
+    @Test
     void keepsSessionAffinityForNodePort() throws IOException {
         syncAll(
                 frontend(
