@@ -3,6 +3,7 @@
 package io.selvedge.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.selvedge.driver.testing.NetworkNamespace;
 import java.io.IOException;
@@ -63,17 +64,17 @@ class CommandRunnerNetnsIT {
                         return "task " + inside + "\ncaller " + currentNamespace();
                     });
             var thread = Thread.startVirtualThread(caller);
-            while (thread.getState() != Thread.State.WAITING) {
-                Thread.sleep(10);
-            }
+            await().until(() -> thread.getState() == Thread.State.WAITING);
             var scheduler = ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class);
             do {
+                var running = new CountDownLatch(1);
                 Thread.startVirtualThread(() -> {
+                    running.countDown();
                     while (!caller.isDone()) {
                         Thread.onSpinWait();
                     }
                 });
-                Thread.sleep(100);
+                running.await();
             } while (scheduler.getMountedVirtualThreadCount() < scheduler.getPoolSize());
             carriersAreBusy.countDown();
             System.out.println(caller.get());
