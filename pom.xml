@@ -32,15 +32,10 @@
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <test.forks>2</test.forks>
-    <!-- Selects tests by JUnit tag expression. ./selvedge test sets it; see TESTING.md. -->
-    <test.groups>any() | none()</test.groups>
-    <!-- Most tests are too short to benefit from the C2 compiler. Simulations do benefit. -->
-    <test.compilers>-XX:TieredStopAtLevel=1</test.compilers>
     <test.classes>${project.build.directory}/test-classes</test.classes>
     <!-- Suppresses library logging in the tests of all modules. -->
     <quiet.tests>${maven.multiModuleProjectDirectory}/.mvn/tests</quiet.tests>
-    <argLine>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED -XX:+UseSerialGC -XX:+UseTransparentHugePages -Xlog:disable ${test.compilers} -Dakka.stdout-loglevel=OFF -Djava.util.logging.config.file=${quiet.tests}/logging.properties -Dlogback.configurationFile=${quiet.tests}/logback-test.xml</argLine>
+    <argLine>@${quiet.tests}/jvm.options -Djava.util.logging.config.file=${quiet.tests}/logging.properties -Dlogback.configurationFile=${quiet.tests}/logback-test.xml</argLine>
     <project.build.outputTimestamp>2026-11-22T00:00:00Z</project.build.outputTimestamp>
 
     <!-- Akka 2.8.5 is the newest release past its BSL change date. Do not upgrade to 2.8.6 or later. -->
@@ -462,7 +457,7 @@
       <testResource><directory>src/test/resources</directory></testResource>
       <testResource>
         <directory>${quiet.tests}</directory>
-        <excludes><exclude>logging.properties</exclude></excludes>
+        <excludes><exclude>logging.properties</exclude><exclude>jvm.options</exclude></excludes>
       </testResource>
     </testResources>
     <pluginManagement>
@@ -505,23 +500,6 @@
         <plugin>
           <artifactId>maven-antrun-plugin</artifactId>
           <version>3.2.0</version>
-        </plugin>
-        <plugin>
-          <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
-          <configuration>
-            <trimStackTrace>true</trimStackTrace>
-            <forkCount>2</forkCount>
-            <groups>${test.groups}</groups>
-          </configuration>
-          <executions>
-            <execution>
-              <goals>
-                <goal>integration-test</goal>
-                <goal>verify</goal>
-              </goals>
-            </execution>
-          </executions>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -579,12 +557,8 @@
         <version>3.6.1</version>
         <configuration>
           <trimStackTrace>true</trimStackTrace>
-          <!-- Tests run in parallel, because many of them wait for clusters, databases and timers. -->
-          <forkCount>${test.forks}</forkCount>
-          <groups>${test.groups}</groups>
-          <systemPropertyVariables>
-            <jqwik.database>${project.build.directory}/jqwik-${surefire.forkNumber}</jqwik.database>
-          </systemPropertyVariables>
+          <!-- For ./mvnw test. ./selvedge test has its own runner, which also runs the other groups. -->
+          <groups>none()</groups>
           <includes>
             <include>**/*Test.java</include>
             <include>**/*Properties.java</include>
@@ -677,6 +651,22 @@
       <dependencies>
         <dependency><groupId>io.selvedge</groupId><artifactId>testkit</artifactId><scope>test</scope></dependency>
       </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <!-- ./selvedge test starts the module's test JVMs with this class path. -->
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>test-class-path</id>
+                <phase>package</phase>
+                <goals><goal>build-classpath</goal></goals>
+                <configuration><outputFile>${project.build.directory}/test.classpath</outputFile></configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>

@@ -15,11 +15,6 @@
   <artifactId>actors</artifactId>
   <description>The authority's entities, and the actors that run them</description>
 
-  <properties>
-    <!-- The failover test mostly waits, so it starts early and runs in parallel with other tests. -->
-    <surefire.runOrder>reversealphabetical</surefire.runOrder>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.selvedge</groupId><artifactId>cluster-core</artifactId></dependency>
     <dependency><groupId>com.typesafe.akka</groupId><artifactId>akka-cluster-sharding-typed_2.13</artifactId></dependency>

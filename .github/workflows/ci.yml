@@ -38,11 +38,16 @@ jobs:
           init-shell: none
       - name: Check the workflows
         run: deploy/release/actionlint
+      - name: Run the static checks
+        run: ./selvedge check
       - name: Run the tests
+        if: ${{ !cancelled() }}
         run: ./selvedge test
       - if: failure()
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: test-logs
-          path: target/*.log
+          path: |
+            target/*.log
+            target/test-logs
           retention-days: 14

@@ -15,22 +15,8 @@
   <artifactId>acceptance</artifactId>
   <description>Acceptance and chaos tests with real node processes in network namespaces</description>
 
-  <properties>
-    <test.compilers>-XX:+TieredCompilation</test.compilers>
-    <!-- The number of labs that run in parallel. The full test level uses two, one per core. -->
-    <lab.forks>1</lab.forks>
-    <!-- The class archives to create first. The default level uses none, like a first demo run. -->
-    <lab.archives/>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.selvedge</groupId><artifactId>devtools</artifactId><scope>test</scope></dependency>
-    <dependency>
-      <!-- Only orders the build: the tests of each module need two cores. -->
-      <groupId>io.selvedge</groupId><artifactId>kubernetes</artifactId><version>${project.version}</version>
-      <type>pom</type><scope>test</scope>
-      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
-    </dependency>
     <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><scope>test</scope></dependency>
     <dependency>
       <!-- ConsoleIT drives Debian's Chromium, so it needs no driver downloads, tracing or proxy classes. -->
@@ -56,64 +42,6 @@
     </dependency>
   </dependencies>
 
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>stage</id>
-            <phase>pre-integration-test</phase>
-            <goals><goal>exec</goal></goals>
-            <configuration>
-              <executable>${maven.multiModuleProjectDirectory}/selvedge</executable>
-              <arguments><argument>stage</argument><argument>${project.build.directory}</argument><argument>${lab.archives}</argument></arguments>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <artifactId>maven-failsafe-plugin</artifactId>
-        <configuration>
-          <systemPropertyVariables>
-            <!-- Nodes run from the staged jars, or from the class path if that directory is missing. -->
-            <selvedge.dist>${maven.multiModuleProjectDirectory}/target/dist</selvedge.dist>
-            <!-- Scales timeouts by the number of labs that share the host. -->
-            <selvedge.lab.stretch>3</selvedge.lab.stretch>
-          </systemPropertyVariables>
-          <!-- Multi-node tests mostly wait, like labs. Simulations are CPU-bound. -->
-          <dependenciesToScan>
-            <dependency>io.selvedge:cluster-core:test-jar</dependency>
-            <dependency>io.selvedge:actors:test-jar</dependency>
-            <dependency>io.selvedge:cloud:test-jar</dependency>
-            <dependency>io.selvedge:simulator:test-jar</dependency>
-          </dependenciesToScan>
-          <!-- With two forks, the CPU-bound simulator runs in parallel with labs, which mostly wait. -->
-          <runOrder>reversealphabetical</runOrder>
-        </configuration>
-        <executions>
-          <execution>
-            <id>default</id>
-            <configuration>
-              <excludedGroups>alone</excludedGroups>
-              <forkCount>${lab.forks}</forkCount>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- Timing-sensitive tests that need the whole host. -->
-            <id>alone</id>
-            <goals><goal>integration-test</goal></goals>
-            <configuration>
-              <groups>alone &amp; (${test.groups})</groups>
-              <forkCount>1</forkCount>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
-
   <profiles>
     <profile>
       <!-- Test code shared between modules. A build without tests omits it. -->
@@ -134,7 +62,6 @@
       <id>mutations</id>
       <properties><mutations>.*</mutations></properties>
       <dependencies>
-        <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
         <dependency><groupId>com.typesafe.akka</groupId><artifactId>akka-actor-testkit-typed_2.13</artifactId><scope>test</scope></dependency>
       </dependencies>
       <build>

@@ -19,7 +19,6 @@
     <dependency><groupId>io.selvedge</groupId><artifactId>cli</artifactId></dependency>
     <dependency><groupId>io.selvedge</groupId><artifactId>lab</artifactId></dependency>
     <dependency><groupId>io.selvedge</groupId><artifactId>simulator</artifactId></dependency>
-    <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><scope>test</scope></dependency>
   </dependencies>
 

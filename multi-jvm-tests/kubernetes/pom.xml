@@ -20,12 +20,6 @@
     <dependency><groupId>io.selvedge</groupId><artifactId>cli</artifactId><scope>test</scope></dependency>
   </dependencies>
 
-  <build>
-    <plugins>
-      <plugin><artifactId>maven-failsafe-plugin</artifactId></plugin>
-    </plugins>
-  </build>
-
   <profiles>
     <profile>
       <!-- Test code shared between modules. A build without tests omits it. -->

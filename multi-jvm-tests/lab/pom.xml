@@ -22,9 +22,6 @@
 
   <build>
     <finalName>lab</finalName>
-    <plugins>
-      <plugin><artifactId>maven-failsafe-plugin</artifactId></plugin>
-    </plugins>
   </build>
 
   <profiles>

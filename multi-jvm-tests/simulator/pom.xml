@@ -15,13 +15,8 @@
   <artifactId>simulator</artifactId>
   <description>A deterministic simulator that runs the production code in one thread with virtual time</description>
 
-  <properties>
-    <test.compilers>-XX:+TieredCompilation</test.compilers>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.selvedge</groupId><artifactId>cloud</artifactId></dependency>
-    <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><scope>test</scope></dependency>
   </dependencies>
 

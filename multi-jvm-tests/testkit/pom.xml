@@ -13,10 +13,11 @@
     <version>0.1.0</version>
   </parent>
   <artifactId>testkit</artifactId>
-  <description>The seed of a test run, and the isolation of tests that share a fixture</description>
+  <description>The test runner, the seed of a test run, and fixtures that tests share</description>
 
   <dependencies>
     <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><scope>compile</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>compile</scope></dependency>
+    <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId></dependency>
   </dependencies>
 </project>

@@ -15,15 +15,9 @@
   <artifactId>cli</artifactId>
   <description>The shipped command line: the commands of a node plus fabric management</description>
 
-  <properties>
-    <!-- Tests run in parallel: no other module builds at this point, and half of them wait. -->
-    <test.forks>3</test.forks>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.selvedge</groupId><artifactId>cloud</artifactId></dependency>
     <dependency><groupId>io.selvedge</groupId><artifactId>postgres</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><scope>test</scope></dependency>
   </dependencies>
 
@@ -33,7 +27,6 @@
       <resource><directory>../../deploy/chart</directory><targetPath>io/selvedge/cli/install/chart</targetPath></resource>
     </resources>
     <plugins>
-      <plugin><artifactId>maven-failsafe-plugin</artifactId></plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>

@@ -15,11 +15,6 @@
   <artifactId>cloud</artifactId>
   <description>Components that only cloud nodes run: the authority, intent sources and the API</description>
 
-  <properties>
-    <!-- Tests run in parallel: no other module builds at this point, and half of them wait. -->
-    <test.forks>3</test.forks>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.selvedge</groupId><artifactId>edge</artifactId></dependency>
     <dependency><groupId>io.selvedge</groupId><artifactId>actors</artifactId></dependency>

@@ -25,7 +25,6 @@
 
   <build>
     <plugins>
-      <plugin><artifactId>maven-failsafe-plugin</artifactId></plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>

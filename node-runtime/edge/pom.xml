@@ -37,7 +37,6 @@
       <resource><directory>../../deploy/units</directory><targetPath>io/selvedge/process</targetPath></resource>
     </resources>
     <plugins>
-      <plugin><artifactId>maven-failsafe-plugin</artifactId></plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>

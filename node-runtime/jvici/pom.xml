@@ -19,9 +19,4 @@
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
   </dependencies>
 
-  <build>
-    <plugins>
-      <plugin><artifactId>maven-failsafe-plugin</artifactId></plugin>
-    </plugins>
-  </build>
 </project>

@@ -42,7 +42,7 @@ class WorkflowsIT {
     @Test
     void workflowsCallTheDocumentedCommands() {
         assertThat(CHECKOUT.resolve("README.md")).content().contains("./selvedge test ");
-        assertThat(CI).content().contains("run: ./selvedge test\n");
+        assertThat(CI).content().contains("run: ./selvedge check\n", "run: ./selvedge test\n");
         assertThat(RELEASE)
                 .content()
                 .contains("uses: ./.github/workflows/ci.yml\n", "run: ./selvedge release\n");

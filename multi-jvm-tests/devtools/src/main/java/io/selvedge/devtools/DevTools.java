@@ -25,7 +25,7 @@ import picocli.CommandLine;
 public final class DevTools implements CliExtension {
     private static final String LAB_COMMANDS = "demo lab";
     private static final String DEVELOPMENT_COMMANDS =
-            "build test simulate bench fuzz mutations images package release";
+            "build check test simulate bench fuzz mutations images package release";
 
     private DevTools() {}
 
@@ -73,6 +73,7 @@ public final class DevTools implements CliExtension {
         return switch (name) {
             case "bench" -> new BenchCommand();
             case "build" -> new HelpOnlyCommand.BuildCheckout();
+            case "check" -> new HelpOnlyCommand.RunChecks();
             case "demo" -> new DemoCommand();
             case "fuzz" -> new HelpOnlyCommand.RunFuzz();
             case "images" -> new HelpOnlyCommand.BuildImages();

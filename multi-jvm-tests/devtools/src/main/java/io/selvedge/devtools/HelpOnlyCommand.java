@@ -37,11 +37,19 @@ abstract sealed class HelpOnlyCommand implements Runnable {
             footer = "  selvedge build")
     static final class BuildCheckout extends HelpOnlyCommand {}
 
+    /** Declares the help for {@code selvedge check}. */
+    @Command(
+            name = "check",
+            description =
+                    "Run the static checks: compiler warnings, Error Prone, NullAway and the formatter.",
+            footer = "  selvedge check")
+    static final class RunChecks extends HelpOnlyCommand {}
+
     /** Declares the help and options for {@code selvedge test}. */
     @Command(
             name = "test",
             description = {
-                "Compile with all static checks and run the default set of tests.",
+                "Build the source checkout and run the default set of tests.",
                 "Requires root. See TESTING.md for the test levels and groups."
             },
             footer = {
@@ -60,8 +68,8 @@ abstract sealed class HelpOnlyCommand implements Runnable {
                 names = "--only",
                 paramLabel = "NAME",
                 description =
-                        "Run one class, one Class#method, or one group: unit, kernel, postgres, apiserver,"
-                                + " simulator, packaging, demo, slow, cluster, kubernetes, lab or search.")
+                        "Run only these classes, methods (Class#method) or groups, separated by commas. The groups are unit, kernel, postgres, apiserver,"
+                                + " simulator, packaging, demo, slow, cluster, kubernetes, lab and search.")
         private String only = "";
 
         @Option(
@@ -70,11 +78,6 @@ abstract sealed class HelpOnlyCommand implements Runnable {
                 description =
                         "Random seed for generated test cases. Use it to reproduce a failure.")
         private int seed;
-
-        @Option(
-                names = "--skip-checks",
-                description = "Do not run Error Prone, NullAway and the formatter.")
-        private boolean skipChecks;
 
         @Option(
                 names = "-D",

@@ -10,23 +10,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the launcher script in a minimal checkout in which a shell script replaces Maven. */
+/** Runs the launcher script in a minimal checkout in which shell scripts replace Maven and Java. */
 class LauncherTest {
-    private static final String PASSED =
-            """
-            [ThreadedStreamConsumer] [INFO] Tests run: 2, Failures: 0, Errors: 0, Skipped: 0, Time elapsed: 9.5 s -- in a.FastTest
-            [ThreadedStreamConsumer] [WARNING] Tests run: 3, Failures: 0, Errors: 0, Skipped: 1, Time elapsed: 70.25 s -- in a.SlowTest
-            [mvn-builder-core] [WARNING] Tests run: 5, Failures: 0, Errors: 0, Skipped: 1
-            """;
-
     @TempDir private Path checkout;
+    private String ci = "";
 
     @BeforeEach
     void createCheckout() throws IOException {
@@ -41,20 +34,16 @@ class LauncherTest {
         write("jdk/bin/javac", "");
         write("jdk/lib/server/libjvm.so", "");
         write("bin/dpkg-query", "echo installed");
-        write("multi-jvm-tests/kubernetes/binaries", "");
-        write("core/pom.xml", "maven-failsafe-plugin");
-        write("core/src/test/java/FastTest.java", "");
-        write("core/src/test/java/LongIT.java", "@Tag(\"lab\")\n");
-        write("results", PASSED);
-        write(
-                "mvnw",
-                """
-                cd "${0%/*}"; echo "$*" >>calls
-                case "$*" in
-                  *verify*) cat results; [ ! -e tests-fail ] ;;
-                  *test-compile*) [ ! -e checks-fail ] ;;
-                esac
-                """);
+        for (var program : List.of("mvnw", "jdk/bin/java", "multi-jvm-tests/kubernetes/binaries")) {
+            write(
+                    program,
+                    "echo \"${0##*/} $*\" >>%1$s/calls; [ ! -e %1$s/${0##*/}-fails ]"
+                            .formatted(checkout));
+        }
+        write("core/src/test/java/FastTest.java", "class FastTest {}");
+        write("core/src/test/java/Fixtures.java", "class Fixtures {}");
+        write("kube/src/test/java/ServerIT.java", "@Tag(\"apiserver\")\n");
+        write("other/src/test/java/LongIT.java", "@Tag(\"search\")\n@Tag(\"alone\")\n");
     }
 
     @Test
@@ -66,53 +55,56 @@ class LauncherTest {
     }
 
     @Test
-    void theDefaultLevelHasAFixedSeedAndEndsWithASummary() throws IOException {
+    void defaultLevelHasFixedSeedAndNoStaticChecks() throws IOException {
         var result = selvedge("test");
         assertThat(result.code()).as(result.err()).isZero();
-        assertThat(call("verify")).contains("seed=1", "-Dtest.groups=!(", "|lab|");
-        assertThat(call("test-compile")).doesNotContain("-Dquick");
-        assertThat(result.out())
-                .containsPattern("lab +LongIT")
-                .containsPattern("70.2 s  SlowTest\n +9.5 s  FastTest")
-                .endsWith("4 passed, 0 failed, 1 skipped\n");
+        assertThat(call("mvnw")).contains("-Dquick", "-DskipTests");
+        assertThat(call("java"))
+                .contains("seed=1 ", "FastTest.java", "ServerIT.java")
+                .doesNotContain("LongIT", "Fixtures", "test.full");
+        assertThat(result.err()).containsPattern("only --full runs .* lab");
     }
 
     @Test
-    void aFailureAtTheFullLevelPrintsHowToReplayIt() throws IOException {
-        write(
-                "results",
-                PASSED.replace(
-                        "Failures: 0, Errors: 0, Skipped: 1",
-                        "Failures: 1, Errors: 0, Skipped: 0"));
-        var result = selvedge("test", "--full");
-        var seed = Pattern.compile("seed=(\\d+)").matcher(call("verify")).results().findFirst();
-        assertThat(call("verify")).doesNotContain("test.groups");
-        assertThat(result.code()).isOne();
-        assertThat(result.out())
-                .contains(
-                        "test --full --seed %s --only SlowTest"
-                                .formatted(seed.orElseThrow().group(1)));
+    void fullLevelRunsAllGroupsWithSeedThatCanBeReplayed() throws IOException {
+        assertThat(selvedge("test", "--full", "-Da=b c").code()).isZero();
+        assertThat(call("java"))
+                .contains("FastTest.java", "LongIT.java", "test.full=true")
+                .containsPattern("test --full '-Da=b c' --seed (\\d+) --only .*test.seed=\\1 ");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"tests-fail", "checks-fail"})
-    void failsIfEitherMavenProcessFails(String marker) throws IOException {
-        write(marker, "");
+    @ValueSource(strings = {"mvnw", "java"})
+    void failsIfBuildOrTestsFail(String program) throws IOException {
+        write(program + "-fails", "");
         assertThat(selvedge("test").code()).isOne();
     }
 
     @Test
-    void failsIfNoTestRan() throws IOException {
-        write("results", "");
-        var result = selvedge("test", "--only", "FastTest#misspelled");
-        assertThat(result.code()).isOne();
-        assertThat(result.out()).contains("No test ran");
+    void missingKubernetesBinariesFailOnlyInCi() throws IOException {
+        write("binaries-fails", "");
+        write("bin/micromamba", "");
+        assertThat(selvedge("test").code()).isZero();
+        ci = "true";
+        assertThat(selvedge("test").code()).isOne();
     }
 
     @Test
-    void onlyBuildsTheModuleOfTheClass() throws IOException {
-        assertThat(selvedge("test", "--only=LongIT", "--seed", "42").code()).isZero();
-        assertThat(call("verify")).contains("-pl core ", "-Dit.test=LongIT", "seed=42");
+    void onlyBuildsTheModulesOfTheClasses() throws IOException {
+        assertThat(selvedge("test", "--only=LongIT#one,LongIT#two", "--seed", "42").code())
+                .isZero();
+        assertThat(call("mvnw")).contains("-pl other ");
+        assertThat(call("java"))
+                .contains("LongIT.java#one", "LongIT.java#two", "seed=42")
+                .doesNotContain("FastTest");
+    }
+
+    @Test
+    void checkCompilesWithStaticChecks() throws IOException {
+        assertThat(selvedge("check").code()).isZero();
+        assertThat(call("mvnw")).contains("test-compile").doesNotContain("-Dquick");
+        write("mvnw-fails", "");
+        assertThat(selvedge("check").code()).isOne();
     }
 
     @ParameterizedTest
@@ -124,10 +116,10 @@ class LauncherTest {
         assertThat(checkout.resolve("calls")).doesNotExist();
     }
 
-    /** Returns the arguments with which Maven was called for a phase. */
-    private String call(String phase) throws IOException {
+    /** Returns the arguments of the first call of a program. */
+    private String call(String program) throws IOException {
         return Files.readAllLines(checkout.resolve("calls")).stream()
-                .filter(line -> line.contains(" " + phase))
+                .filter(line -> line.startsWith(program + " "))
                 .findFirst()
                 .orElseThrow();
     }
@@ -137,6 +129,7 @@ class LauncherTest {
                 new ArrayList<>(
                         List.of(
                                 "env",
+                                "CI=" + ci,
                                 "JAVA_HOME=" + checkout.resolve("jdk"),
                                 "PATH=" + checkout.resolve("bin") + ":" + System.getenv("PATH"),
                                 checkout.resolve("selvedge").toString()));

@@ -6,9 +6,6 @@ import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import io.selvedge.testkit.FixtureResetExtension;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -27,12 +24,6 @@ import org.opentest4j.TestAbortedException;
 public final class KubernetesServer extends FixtureResetExtension implements BeforeAllCallback {
     private static final ExtensionContext.Namespace NAMESPACE =
             ExtensionContext.Namespace.create(KubernetesServer.class);
-
-    /**
-     * The file that lists skipped test classes, relative to the module directory in which tests
-     * run.
-     */
-    private static final Path NOT_RUN = Path.of("../../target/not-run");
 
     private @Nullable ControlPlane server;
 
@@ -65,16 +56,7 @@ public final class KubernetesServer extends FixtureResetExtension implements Bef
                                 StartResult.class, _ -> startControlPlane(), StartResult.class);
         switch (start) {
             case StartResult.Started(var started) -> server = started;
-            case StartResult.Skipped(var reason) -> {
-                var test = context.getRequiredTestClass().getName();
-                Files.createDirectories(NOT_RUN.toAbsolutePath().getParent());
-                Files.writeString(
-                        NOT_RUN,
-                        "%s %s%n".formatted(test, reason),
-                        StandardOpenOption.CREATE,
-                        StandardOpenOption.APPEND);
-                throw new TestAbortedException(reason);
-            }
+            case StartResult.Skipped(var reason) -> throw new TestAbortedException(reason);
         }
     }
 

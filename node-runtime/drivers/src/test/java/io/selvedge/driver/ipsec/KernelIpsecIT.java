@@ -5,40 +5,18 @@ package io.selvedge.driver.ipsec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIf;
 
-/**
- * Runs the charon contract with kernel ESP. If the kernel lacks ESP support, the test is skipped,
- * and the test launcher reports the skip together with the script that runs the test in an
- * emulator.
- */
-@EnabledIf("isEnabledOrRecordSkip")
+/** Runs the charon contract with kernel ESP. */
+@EnabledIf(
+        value = "kernelSupportsEsp",
+        disabledReason =
+                "this kernel has no ESP; multi-jvm-tests/kernel-esp.sh runs it in an emulator")
 @Tag("kernel")
 class KernelIpsecIT extends CharonDaemonContract {
-    /**
-     * The file that lists skipped tests. The path is relative to the module directory, in which
-     * tests run.
-     */
-    private static final Path SKIPPED_TESTS_FILE = Path.of("../../target/not-here");
-
-    static boolean isEnabledOrRecordSkip() throws IOException {
-        if (kernelSupportsEsp()) {
-            return true;
-        }
-        Files.writeString(
-                SKIPPED_TESTS_FILE,
-                "KernelIpsecIT: this kernel has no ESP; multi-jvm-tests/kernel-esp.sh runs it in an emulator\n",
-                StandardOpenOption.CREATE,
-                StandardOpenOption.APPEND);
-        return false;
-    }
-
     /**
      * Returns whether the kernel supports ESP. The check is deliberately independent of the
      * product's own detection.
