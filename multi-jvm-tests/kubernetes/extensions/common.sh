@@ -3,7 +3,7 @@ api_server=10.99.1.2 # in the lab of the directory lab/
 
 admin() {
   local name=${lab/\/cluster-/-} # LAB, or LAB-CLUSTER for one of several clusters
-  nsenter --net="/run/netns/selv-${name##*/}-cloud1" "$("$checkout/multi-jvm-tests/kubernetes/binaries")/kubectl" \
+  nsenter --net="/run/netns/selv-${name##*/}-cloud1" "$(<"$lab/kubernetes/binaries")/kubectl" \
     --kubeconfig="$lab/kubernetes/admin.kubeconfig" "$@"
 }
 

@@ -39,7 +39,7 @@ public final class CloudPodServices {
         lab.netns(node)
                 .start(
                         lab.files().resolve("kube-proxy.log"),
-                        LabKubernetes.programs("kube-proxy").path("kube-proxy"),
+                        LabKubernetes.programs(lab.paths(), "kube-proxy").path("kube-proxy"),
                         "--kubeconfig=" + lab.kubeconfig(),
                         "--hostname-override=" + node,
                         "--cluster-cidr=" + fabric.clusterCidrs().first(),
@@ -74,7 +74,7 @@ public final class CloudPodServices {
         lab.netns(DNS_POD)
                 .start(
                         lab.files().resolve("coredns.log"),
-                        LabKubernetes.programs("coredns").path("coredns"),
+                        LabKubernetes.programs(lab.paths(), "coredns").path("coredns"),
                         "-conf",
                         corefile.toString());
         return lab.podAddress(DNS_POD);

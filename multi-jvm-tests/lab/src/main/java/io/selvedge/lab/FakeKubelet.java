@@ -74,7 +74,7 @@ final class FakeKubelet {
                 paths.netns(node)
                         .enter(
                                 List.of(
-                                        LabKubernetes.programs().path("kubectl"),
+                                        LabKubernetes.programs(paths).path("kubectl"),
                                         "--kubeconfig=" + kubeconfig,
                                         "--namespace=selvedge",
                                         "--request-timeout=10s"));

@@ -121,7 +121,7 @@ public final class HelmInstaller {
 
     private void linkTools() throws IOException {
         var checkout = LabKubernetes.checkout().toRealPath();
-        var programs = LabKubernetes.programs("helm3", "helm4");
+        var programs = LabKubernetes.programs(paths, "helm3", "helm4");
         var bin = Files.createDirectories(directory.resolve("bin"));
         Files.createSymbolicLink(directory.resolve("deploy"), checkout.resolve("deploy"));
         Files.createSymbolicLink(bin.resolve("selvedge"), checkout.resolve("selvedge"));

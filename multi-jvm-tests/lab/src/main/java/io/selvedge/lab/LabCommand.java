@@ -80,8 +80,7 @@ public final class LabCommand extends CommandGroup {
                             description = {
                                 "Store the manifests in a Kubernetes API server,"
                                         + " and let the operator deploy the nodes.",
-                                "The first run builds the API server with Go, which"
-                                        + " takes up to ten minutes."
+                                "The first run installs the API server with micromamba."
                             })
                     boolean kubernetes,
             @Option(

@@ -64,7 +64,7 @@ record LabKubelets(LabPaths paths, Lab lab) {
                         paths.root().toString(),
                         node,
                         lab.host(node).address().toString(),
-                        LabKubernetes.programs("kubelet").path("kubelet"));
+                        LabKubernetes.programs(paths, "kubelet").path("kubelet"));
         new ProcessBuilder(paths.netns(node).enter(command))
                 .redirectInput(new File("/dev/null"))
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(paths.log(node).toFile()))

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,7 +52,9 @@ final class LabKubernetes {
     private LabKubernetes(LabPaths paths, String node) {
         this.commands =
                 new ControlPlaneCommands(
-                        programs(), new ControlPlaneFiles(paths.kubernetes(), PORT), ETCD_PORT);
+                        programs(paths),
+                        new ControlPlaneFiles(paths.kubernetes(), PORT),
+                        ETCD_PORT);
         this.netns = paths.netns(node);
         this.paths = paths;
         this.ranges = paths.kubernetes().resolve("service-cidrs");
@@ -303,7 +306,24 @@ final class LabKubernetes {
         return commands.cluster().path(Path.of(command.getFirst()).getFileName() + suffix);
     }
 
-    static KubernetesBinaries programs(String... extraPrograms) {
+    /**
+     * Returns the binaries of a running lab. The lab remembers where it first found them, so that
+     * later commands use the same binaries, whatever their environment variables are.
+     */
+    static KubernetesBinaries programs(LabPaths paths, String... extraPrograms) {
+        var name = Stream.concat(Stream.of("binaries"), Stream.of(extraPrograms)).toList();
+        var file = paths.kubernetes().resolve(String.join("-", name));
+        try {
+            if (Files.notExists(file)) {
+                Files.writeString(file, findPrograms(extraPrograms).directory().toString());
+            }
+            return new KubernetesBinaries(Path.of(Files.readString(file)));
+        } catch (IOException failed) {
+            throw new LabException("failed to access " + file, failed);
+        }
+    }
+
+    static KubernetesBinaries findPrograms(String... extraPrograms) {
         try {
             return KubernetesBinaries.find(checkout(), extraPrograms);
         } catch (IOException | KubernetesBinaries.Unavailable e) {

@@ -61,10 +61,10 @@ public final class LabSession {
 
     /**
      * Makes {@link #up} run the nodes and pods with real kubelets. Blocks while the kubelet and
-     * Helm binaries are built, if they are missing.
+     * Helm binaries are installed, if they are missing.
      */
     public LabSession withKubelets() {
-        LabKubernetes.programs("kubelet", "helm3", "helm4");
+        LabKubernetes.findPrograms("kubelet", "helm3", "helm4");
         source = LabNodeConfigWriter.IntentMode.KUBELETS;
         return this;
     }

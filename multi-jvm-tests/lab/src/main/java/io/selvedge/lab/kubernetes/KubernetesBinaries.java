@@ -10,13 +10,15 @@ import java.util.List;
 
 /**
  * The directory that contains the etcd and Kubernetes binaries. A script in the source checkout
- * locates or builds them.
+ * locates or installs them.
  */
 public record KubernetesBinaries(Path directory) {
     private static final Path SCRIPT = Path.of("multi-jvm-tests/kubernetes/binaries");
     private static final int EXIT_UNAVAILABLE = 3;
 
-    /** Thrown when the Kubernetes binaries are not installed on this host and cannot be built. */
+    /**
+     * Thrown when the Kubernetes binaries are not installed on this host and cannot be installed.
+     */
     public static final class Unavailable extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -26,8 +28,8 @@ public record KubernetesBinaries(Path directory) {
     }
 
     /**
-     * Locates the Kubernetes binaries and builds them if necessary. Blocks until the build is done;
-     * the build reports its progress on standard error.
+     * Locates the Kubernetes binaries and installs them if necessary. Blocks until that is done,
+     * and reports the progress on standard error.
      *
      * @param extraPrograms the names of additional programs that are needed, such as {@code
      *     kubelet}
@@ -42,17 +44,17 @@ public record KubernetesBinaries(Path directory) {
         var directory = new String(script.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         try {
             return switch (script.waitFor()) {
-                case 0 -> new KubernetesBinaries(Path.of(directory.strip()));
+                case 0 -> new KubernetesBinaries(Path.of(directory.strip()).toAbsolutePath());
                 case EXIT_UNAVAILABLE ->
                         throw new Unavailable(
-                                "the Kubernetes binaries could not be found or built; run "
+                                "the Kubernetes binaries could not be found or installed; run "
                                         + SCRIPT
                                         + " for details");
                 default -> throw new IOException(SCRIPT + " failed; run it manually for details");
             };
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted while building the Kubernetes binaries", e);
+            throw new IOException("interrupted while installing the Kubernetes binaries", e);
         }
     }
 
