@@ -12,6 +12,7 @@ import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.kube.status.ClusterSetStatus;
+import io.selvedge.kube.status.FastForwardClock;
 import io.selvedge.kube.status.KubeStatusWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -96,6 +97,7 @@ class KubernetesStatusIT {
             "{\"status\":200,\"body\":{\"nodes\":[%s,%s,%s],\"communities\":{\"line-1\":[\"node1\",\"node2\"]}}}"
                     .formatted(NODE.formatted(0), NODE.formatted(1), NODE.formatted(2));
 
+    private final FastForwardClock clock = new FastForwardClock();
     private final AtomicInteger polls = new AtomicInteger();
     @TempDir private Path state = Path.of("");
     private KubeStatusWriter status;
@@ -155,7 +157,8 @@ class KubernetesStatusIT {
                                     polls.incrementAndGet();
                                     return POLL_RESPONSE;
                                 },
-                                Map::of));
+                                Map::of),
+                        clock);
         status.leader(true);
         var invited =
                 Map.of(
@@ -235,9 +238,11 @@ class KubernetesStatusIT {
                 "-n",
                 "selvedge",
                 "--timeout=60s");
+        var settled = clock.instant().plus(Duration.ofMinutes(10));
+        await("all delayed conditions are due").until(() -> clock.instant().isAfter(settled));
         long written = writes();
+        kubectl("annotate", "nodes", "--all", "note=irrelevant");
         int before = polls.get();
-        kubectl("annotate", "--overwrite", "nodes", "--all", "note=" + before);
         await().until(() -> polls.get() > before + 3);
         assertThat(writes()).isEqualTo(written).isPositive();
     }

@@ -27,6 +27,7 @@ import io.selvedge.imports.DerivedServiceAllocator;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.kube.status.KubeStatusWriter;
+import io.selvedge.kube.status.StatusClock;
 import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.ReloadingTlsContext;
 import io.selvedge.membership.TlsStores;
@@ -302,7 +303,8 @@ public final class CloudAuthority implements NodeAuthority {
                 : KubeStatusWriter.start(
                         cluster.access(),
                         new KubeStatusWriter.Nodes(
-                                api.diagnostics(), api.lastSeen(), trail::healthVersion));
+                                api.diagnostics(), api.lastSeen(), trail::healthVersion),
+                        StatusClock.SYSTEM);
     }
 
     /** Returns the nodes that have a grant, without the health that only the audit log has. */

@@ -11,7 +11,6 @@ import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.model.Backoff;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
-import io.selvedge.node.status.MonotonicClock;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.time.Duration;
@@ -25,7 +24,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -68,6 +66,7 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
 
     private final KubeApiConnectionConfig access;
     private final Nodes nodes;
+    private final StatusClock clock;
     private final Map<String, ObservedKubeObject> objects = new ConcurrentHashMap<>();
     private final Map<String, ObservedKubeObject> objectsWithoutStatus = new ConcurrentHashMap<>();
     private final WarningEventWriter events;
@@ -104,11 +103,13 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
         }
     }
 
-    private KubeStatusWriter(KubeApiConnectionConfig access, Nodes nodes) {
+    private KubeStatusWriter(KubeApiConnectionConfig access, Nodes nodes, StatusClock clock) {
         this.access = access;
         this.nodes = nodes;
+        this.clock = clock;
         this.thread = Thread.ofVirtual().name("kubernetes-status").unstarted(this::run);
-        this.events = new WarningEventWriter(access, objectsWithoutStatus, this::intentIfLeader);
+        this.events =
+                new WarningEventWriter(access, objectsWithoutStatus, this::intentIfLeader, clock);
         this.eventThread = Thread.ofVirtual().name("kubernetes-events").unstarted(events);
     }
 
@@ -121,8 +122,9 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
      * Starts the status writer on its own thread. It writes nothing until this node becomes the
      * leader and an intent is known.
      */
-    public static KubeStatusWriter start(KubeApiConnectionConfig access, Nodes nodes) {
-        var status = new KubeStatusWriter(access, nodes);
+    public static KubeStatusWriter start(
+            KubeApiConnectionConfig access, Nodes nodes, StatusClock clock) {
+        var status = new KubeStatusWriter(access, nodes, clock);
         status.thread.start();
         status.eventThread.start();
         return status;
@@ -244,8 +246,7 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
         while (now().isBefore(until)) {
             var left = Duration.between(now(), until);
             var timeout = left.compareTo(CHECK_INTERVAL) < 0 ? left : CHECK_INTERVAL;
-            if (updates.tryAcquire(timeout.toMillis() + 1, TimeUnit.MILLISECONDS)
-                    || !responding.equals(responding())) {
+            if (clock.tryAcquire(updates, timeout) || !responding.equals(responding())) {
                 pollBackoff = pollBackoff.reset();
                 break;
             }
@@ -253,7 +254,7 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
                 break;
             }
         }
-        Thread.sleep(BATCH_DELAY);
+        clock.sleep(BATCH_DELAY);
         updates.drainPermits();
     }
 
@@ -326,7 +327,7 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
                     }
                     failure = failed;
                 }
-                Thread.sleep(WRITE_INTERVAL);
+                clock.sleep(WRITE_INTERVAL);
             }
         } catch (IOException | KubernetesClientException failed) {
             failure = failed;
@@ -348,7 +349,9 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
         }
         writeBackoff = writeBackoff.doubled();
         pollBackoff = pollBackoff.reset();
-        Thread.sleep(ThreadLocalRandom.current().nextLong(maxDelay / 2, maxDelay + 1));
+        clock.sleep(
+                Duration.ofMillis(
+                        ThreadLocalRandom.current().nextLong(maxDelay / 2, maxDelay + 1)));
     }
 
     private void write(KubeStatusClient api, StatusChange change) {
@@ -372,8 +375,8 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
         change.events().forEach(stored -> api.recordEvent(next, stored.value(), wallClock()));
     }
 
-    private static Instant now() {
-        return MonotonicClock.CLOCK.instant();
+    private Instant now() {
+        return clock.instant();
     }
 
     private static Instant wallClock() {

@@ -5,7 +5,6 @@ package io.selvedge.kube.status;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.status.WarningEventSchedule.DueEvent;
 import io.selvedge.model.Backoff;
-import io.selvedge.node.status.MonotonicClock;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -32,6 +31,7 @@ final class WarningEventWriter implements Runnable {
     private final KubeApiConnectionConfig access;
     private final Map<String, ObservedKubeObject> objects;
     private final Supplier<@Nullable ClusterIntent> intent;
+    private final StatusClock clock;
     private final WarningEventSchedule schedule = new WarningEventSchedule();
     private Backoff backoff = Backoff.between(BATCH_INTERVAL, Duration.ofMinutes(1));
     private volatile @Nullable String lastError;
@@ -45,10 +45,12 @@ final class WarningEventWriter implements Runnable {
     WarningEventWriter(
             KubeApiConnectionConfig access,
             Map<String, ObservedKubeObject> objects,
-            Supplier<@Nullable ClusterIntent> intent) {
+            Supplier<@Nullable ClusterIntent> intent,
+            StatusClock clock) {
         this.access = access;
         this.objects = objects;
         this.intent = intent;
+        this.clock = clock;
     }
 
     Optional<String> lastError() {
@@ -59,7 +61,7 @@ final class WarningEventWriter implements Runnable {
     public void run() {
         try {
             while (true) {
-                Thread.sleep(backoff.pause());
+                clock.sleep(backoff.pause());
                 try {
                     record(nextBatch());
                     backoff = backoff.reset();
@@ -89,7 +91,7 @@ final class WarningEventWriter implements Runnable {
                 : schedule.nextBatch(
                         objects,
                         new AcceptedConditions(current).ofObjectsWithoutStatus(),
-                        MonotonicClock.CLOCK.instant());
+                        clock.instant());
     }
 
     private void record(List<DueEvent> batch) throws IOException {
@@ -98,7 +100,7 @@ final class WarningEventWriter implements Runnable {
         }
         try (var api = new KubeStatusClient(access)) {
             for (var event : batch) {
-                var now = MonotonicClock.CLOCK.instant();
+                var now = clock.instant();
                 try {
                     api.recordEvent(
                             event.object(),

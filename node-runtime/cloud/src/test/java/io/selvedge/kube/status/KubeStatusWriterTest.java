@@ -17,87 +17,98 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.IntSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests writing object status to an API server that returns errors. */
 class KubeStatusWriterTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(40);
     private static final byte[] RESPONSE_BODY =
             """
             {"apiVersion": "v1", "kind": "Status", "metadata": {}, "message": "slow down"}
             """
                     .getBytes(StandardCharsets.UTF_8);
 
-    private final AtomicInteger requestCount = new AtomicInteger();
     private final Set<String> requestedPaths = ConcurrentHashMap.newKeySet();
-    private final AtomicInteger statusCode = new AtomicInteger(429);
+    private final StatusClock clock = new FastForwardClock();
+    private final HttpServer server;
     @TempDir private Path directory = Path.of("");
+    private KubeStatusWriter status;
 
-    private HttpServer server() throws IOException {
-        var loopback = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        var server = HttpServer.create(loopback, 0);
-        server.createContext(
-                "/",
-                exchange -> {
-                    try (exchange) {
-                        requestCount.incrementAndGet();
-                        requestedPaths.add(exchange.getRequestURI().getPath());
-                        exchange.getRequestBody().readAllBytes();
-                        exchange.sendResponseHeaders(statusCode.get(), RESPONSE_BODY.length);
-                        exchange.getResponseBody().write(RESPONSE_BODY);
-                    }
-                });
-        server.start();
-        return server;
+    KubeStatusWriterTest() throws IOException {
+        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    }
+
+    @BeforeEach
+    void startWriter() throws IOException {
+        var nodes = new KubeStatusWriter.Nodes(_ -> "{\"status\":503}", Map::of);
+        status = KubeStatusWriter.start(access(server.getAddress().getPort()), nodes, clock);
+    }
+
+    @AfterEach
+    void stop() {
+        status.close();
+        server.stop(0);
     }
 
     @Test
-    void reportsErrorAndBacksOffWhenServerRejectsWrites() throws IOException {
-        var server = server();
-        var nodes = new KubeStatusWriter.Nodes(_ -> "{\"status\":503}", Map::of);
-        try (var status = KubeStatusWriter.start(access(server.getAddress().getPort()), nodes)) {
-            var fabric = new FakeReportingFabric();
-            status.onUpdate(
-                    IntentKind.COMMUNITY, named("line-1"), fabric.declaredBy("communities/line-1"));
-            status.leader(true);
-            status.updateIntent(fabric.declared(), fabric.assemble());
+    void reportsErrorAndBacksOffWhenServerRejectsWrites() {
+        var errorsAtRequests = new CopyOnWriteArrayList<String>();
+        respondWith(() -> {
+            errorsAtRequests.add(status.lastError().orElse(""));
+            return errorsAtRequests.size() <= 3 ? 429 : 200;
+        });
 
-            await().atMost(Duration.ofSeconds(40)).until(() -> status.lastError().isPresent());
-            assertThat(status.lastError().orElseThrow()).endsWith("may be out of date: slow down");
-            assertThat(requestCount).hasValue(3);
-            statusCode.set(200);
-            await().atMost(Duration.ofSeconds(40)).until(() -> status.lastError().isEmpty());
-            assertThat(requestCount).hasValue(4);
-        } finally {
-            server.stop(0);
-        }
+        declareCommunities("line-1");
+
+        await().atMost(TIMEOUT)
+                .until(() -> errorsAtRequests.size() > 3 && status.lastError().isEmpty());
+        var error = errorsAtRequests.get(3);
+        assertThat(error).endsWith("may be out of date: slow down");
+        assertThat(errorsAtRequests).filteredOn(each -> !each.isEmpty()).containsExactly(error);
     }
 
     /**
      * An object may reject every status update, for example if its resource definition is outdated.
      */
     @Test
-    void rejectedObjectDoesNotBlockOtherObjects() throws IOException {
-        statusCode.set(422);
-        var server = server();
-        var nodes = new KubeStatusWriter.Nodes(_ -> "{\"status\":503}", Map::of);
-        try (var status = KubeStatusWriter.start(access(server.getAddress().getPort()), nodes)) {
-            var fabric = new FakeReportingFabric();
-            for (var name : List.of("line-1", "line-2", "line-3")) {
-                status.onUpdate(
-                        IntentKind.COMMUNITY, named(name), fabric.declaredBy("communities/line-1"));
-            }
-            status.leader(true);
-            status.updateIntent(fabric.declared(), fabric.assemble());
-            await().atMost(Duration.ofSeconds(40)).until(() -> requestedPaths.size() == 3);
-        } finally {
-            server.stop(0);
+    void rejectedObjectDoesNotBlockOtherObjects() {
+        respondWith(() -> 422);
+
+        declareCommunities("line-1", "line-2", "line-3");
+
+        await().atMost(TIMEOUT).until(() -> requestedPaths.size() == 3);
+    }
+
+    private void respondWith(IntSupplier statusCode) {
+        server.createContext(
+                "/",
+                exchange -> {
+                    try (exchange) {
+                        requestedPaths.add(exchange.getRequestURI().getPath());
+                        exchange.getRequestBody().readAllBytes();
+                        exchange.sendResponseHeaders(statusCode.getAsInt(), RESPONSE_BODY.length);
+                        exchange.getResponseBody().write(RESPONSE_BODY);
+                    }
+                });
+        server.start();
+    }
+
+    private void declareCommunities(String... names) {
+        var fabric = new FakeReportingFabric();
+        for (var name : names) {
+            status.onUpdate(
+                    IntentKind.COMMUNITY, named(name), fabric.declaredBy("communities/line-1"));
         }
+        status.leader(true);
+        status.updateIntent(fabric.declared(), fabric.assemble());
     }
 
     private static GenericKubernetesResource named(String name) {
