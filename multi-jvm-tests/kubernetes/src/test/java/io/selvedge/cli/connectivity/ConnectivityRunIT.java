@@ -38,7 +38,7 @@ class ConnectivityRunIT {
     private static final String NAMESPACES = "/api/v1/namespaces";
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    /** The clock of the run. The fake kubelet advances it after it has reported a missing image. */
+    /** The clock of the run. It advances only where a test needs a timeout to expire. */
     private final AtomicLong nanoClock = new AtomicLong();
 
     private final List<String> progress = new CopyOnWriteArrayList<>();
@@ -114,7 +114,11 @@ class ConnectivityRunIT {
                     assertThat(pod.at("/metadata/deletionGracePeriodSeconds").asInt()).isPositive();
                 });
         assertThat(activeNamespaces()).isEmpty();
-        await().atMost(TIMEOUT).until(running::isDone);
+        await().atMost(TIMEOUT)
+                .until(() -> {
+                    nanoClock.addAndGet(Duration.ofSeconds(10).toNanos());
+                    return running.isDone();
+                });
         assertThat(testPods()).isEmpty();
         var _ = client.send("DELETE", "/api/v1/nodes", null);
     }

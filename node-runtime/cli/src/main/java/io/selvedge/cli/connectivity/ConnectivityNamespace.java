@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
  * The temporary namespace that contains all objects of one connectivity test in one cluster.
@@ -37,6 +38,7 @@ final class ConnectivityNamespace {
     private static final Duration DELETION_TIMEOUT = Duration.ofSeconds(30);
 
     private final KubeApiClient client;
+    private final LongSupplier nanoClock;
     private final Consumer<String> progress;
     private final String name = PREFIX + UUID.randomUUID().toString().substring(0, 8);
     private Instant createdAt = Instant.EPOCH;
@@ -45,8 +47,9 @@ final class ConnectivityNamespace {
     private boolean requested;
     private boolean deleted;
 
-    ConnectivityNamespace(KubeApiClient client, Consumer<String> progress) {
+    ConnectivityNamespace(KubeApiClient client, LongSupplier nanoClock, Consumer<String> progress) {
         this.client = client;
+        this.nanoClock = nanoClock;
         this.progress = progress;
     }
 
@@ -90,7 +93,7 @@ final class ConnectivityNamespace {
         requested = true; // A request whose response is lost may still create the namespace.
         var created = client.send("POST", NAMESPACES, namespace);
         createdAt = Instant.parse(created.at("/metadata/creationTimestamp").asText());
-        createdAtNanos = System.nanoTime();
+        createdAtNanos = nanoClock.getAsLong();
         lastHeartbeat = createdAt;
     }
 
@@ -178,10 +181,10 @@ final class ConnectivityNamespace {
      * of the remaining pods.
      */
     void awaitDeletion() {
-        long deadline = System.nanoTime() + DELETION_TIMEOUT.toNanos();
+        long deadline = nanoClock.getAsLong() + DELETION_TIMEOUT.toNanos();
         try {
             while (!get(path(name)).isMissingNode()) {
-                if (System.nanoTime() - deadline > 0) {
+                if (nanoClock.getAsLong() - deadline > 0) {
                     for (var pod : client.list(path(name) + "/pods")) {
                         forceDelete(name, pod);
                     }
@@ -238,7 +241,7 @@ final class ConnectivityNamespace {
     }
 
     private Instant serverTime() {
-        return createdAt.plusNanos(System.nanoTime() - createdAtNanos);
+        return createdAt.plusNanos(nanoClock.getAsLong() - createdAtNanos);
     }
 
     private JsonNode get(String path) throws IOException {

@@ -71,7 +71,8 @@ final class ConnectivityRun {
         for (var target : targets) {
             var name = target.facts().name();
             if (plan.hosts().stream().anyMatch(host -> host.cluster().equals(name))) {
-                namespaces.put(name, new ConnectivityNamespace(target.client(), progress));
+                namespaces.put(
+                        name, new ConnectivityNamespace(target.client(), nanoClock, progress));
                 pullSecrets.put(name, target.facts().pullSecrets());
             }
         }
