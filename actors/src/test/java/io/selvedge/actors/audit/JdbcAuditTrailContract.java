@@ -6,41 +6,60 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.actors.persistence.Sql;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.model.HealthChange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import java.util.Objects;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the audit trail contract against the SQL tables of H2 or PostgreSQL. */
 abstract class JdbcAuditTrailContract extends AuditTrailContract {
-    @TempDir private Path directory;
-    private Journal journal;
+    @TempDir private static Path directory;
+
+    /** The journal of all tests of a class, because migrating a schema takes longer than a test. */
+    private static @Nullable Journal journal;
 
     abstract JournalSettings settings(Path directory) throws IOException;
 
     @BeforeEach
-    void open() throws Exception {
-        journal = Journal.open(settings(directory), TestJournals.singleNode("c1"));
+    void clearTables() throws Exception {
+        if (journal == null) {
+            journal = Journal.open(settings(directory), TestJournals.singleNode("c1"));
+        }
+        try (var connection = database().getConnection()) {
+            for (var table : List.of("standing", "history", "entity_name")) {
+                Sql.update(connection, "DELETE FROM " + table);
+            }
+        }
     }
 
-    @AfterEach
-    void close() throws Exception {
-        journal.close();
+    @AfterAll
+    static void close() throws Exception {
+        try (var _ = journal) {
+            journal = null;
+        }
+    }
+
+    private static DataSource database() {
+        return Objects.requireNonNull(journal).reads();
     }
 
     @Override
     AuditTrail trail() {
-        return new JdbcAuditTrail(journal.reads());
+        return new JdbcAuditTrail(database());
     }
 
     @Override
     void record(List<AuditEvent> events) throws Exception {
-        try (var connection = journal.reads().getConnection()) {
+        try (var connection = database().getConnection()) {
             connection.setAutoCommit(false);
             new JdbcAuditRecorder(connection).record(events);
             connection.commit();
