@@ -53,14 +53,19 @@ public record EncryptedKey(int cost, Bytes salt, Bytes nonce, Bytes sealed) {
      */
     public static EncryptedKey encrypt(
             Bytes secret, char[] passphrase, Bytes purpose, SecureRandom random) {
+        return encrypt(secret, passphrase, purpose, random, COST);
+    }
+
+    static EncryptedKey encrypt(
+            Bytes secret, char[] passphrase, Bytes purpose, SecureRandom random, int cost) {
         byte[] salt = new byte[SALT_SIZE];
         byte[] nonce = new byte[NONCE_SIZE];
         random.nextBytes(salt);
         random.nextBytes(nonce);
-        var empty = new EncryptedKey(COST, Bytes.of(salt), Bytes.of(nonce), Bytes.EMPTY);
+        var empty = new EncryptedKey(cost, Bytes.of(salt), Bytes.of(nonce), Bytes.EMPTY);
         try {
             var ciphertext = empty.run(true, secret, passphrase, purpose);
-            return new EncryptedKey(COST, empty.salt, empty.nonce, ciphertext);
+            return new EncryptedKey(cost, empty.salt, empty.nonce, ciphertext);
         } catch (InvalidCipherTextException impossible) {
             throw new AssertionError(impossible);
         }

@@ -10,6 +10,7 @@ import java.security.SecureRandom;
 import org.junit.jupiter.api.Test;
 
 class EncryptedKeyTest {
+    private static final int LOW_COST = 16;
     private static final Bytes SECRET = Bytes.ofHex("00112233");
     private static final Bytes PURPOSE = Bytes.ofHex("aa");
 
@@ -47,6 +48,7 @@ class EncryptedKeyTest {
     }
 
     private static EncryptedKey encrypt() {
-        return EncryptedKey.encrypt(SECRET, "weft".toCharArray(), PURPOSE, new SecureRandom());
+        return EncryptedKey.encrypt(
+                SECRET, "weft".toCharArray(), PURPOSE, new SecureRandom(), LOW_COST);
     }
 }
