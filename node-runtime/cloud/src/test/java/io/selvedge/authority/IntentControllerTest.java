@@ -36,6 +36,7 @@ import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecords;
 import io.selvedge.replication.trust.View;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,6 +50,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,15 +62,34 @@ import org.junit.jupiter.params.provider.CsvSource;
  * enrollment.
  */
 class IntentControllerTest {
+    @TempDir private static Path original;
+    private static Enrolled enrolled;
+
     @TempDir private Path temp;
+    private AuthorityDirectories directories;
+
+    @BeforeAll
+    static void enrollOnce() throws Exception {
+        enrolled = enroll(AuthorityFixtures.demoDirectories(original));
+    }
+
+    @BeforeEach
+    void copyDirectories() throws IOException {
+        DirectoryCopier.copyContents(original, temp);
+        directories =
+                new AuthorityDirectories(
+                        temp.resolve("intent"),
+                        temp.resolve("registrations"),
+                        temp.resolve("state"));
+    }
+
+    private static Enrolled enroll(AuthorityDirectories directories) throws Exception {
+        return (Enrolled)
+                OfflineAuthorityRunner.run(directories, journal(directories), new TreeSet<>());
+    }
 
     @Test
     void publishesOnlyChangesMadeAfterEnrollment() throws Exception {
-        var directories = AuthorityFixtures.demoDirectories(temp);
-        var enrolled =
-                (Enrolled)
-                        OfflineAuthorityRunner.run(
-                                directories, journal(directories), new TreeSet<>());
         var before = Set.copyOf(enrolled.published());
         var status = new AtomicReference<>(IntentController.Progress.NONE);
         withController(
@@ -75,8 +97,9 @@ class IntentControllerTest {
                 enrolled,
                 status::set,
                 reconciler -> {
-                    await().during(Duration.ofSeconds(3))
-                            .until(() -> newRecords(reconciler, before).isEmpty());
+                    await().atMost(Duration.ofSeconds(20))
+                            .until(() -> status.get().deliveredId() != null);
+                    assertThat(newRecords(reconciler, before)).isEmpty();
                     var first = status.get().manifestHash();
                     assertThat(first).isEqualTo(desiredHash(directories));
 
@@ -96,9 +119,14 @@ class IntentControllerTest {
                     assertThat(status.get().pendingId()).isEqualTo(status.get().manifestHash());
 
                     var intent = Files.move(directories.intent(), temp.resolve("away"));
-                    await().during(Duration.ofMillis(1500))
-                            .until(() -> newRecords(reconciler, before).size() == 4);
+                    await().atMost(Duration.ofSeconds(20))
+                            .until(() -> !status.get().problems().isEmpty());
                     Files.move(intent, directories.intent());
+                    // The problem is reported before the reconciliation, and cleared by the next
+                    // one.
+                    await().atMost(Duration.ofSeconds(20))
+                            .until(() -> status.get().problems().isEmpty());
+                    assertThat(newRecords(reconciler, before)).hasSize(4);
 
                     Files.delete(directories.intent().resolve("communities.yaml"));
                     await().atMost(Duration.ofSeconds(20))
@@ -115,11 +143,6 @@ class IntentControllerTest {
 
     @Test
     void publishesDerivedServiceAndRetainsItAfterRestart() throws Exception {
-        var directories = AuthorityFixtures.demoDirectories(temp);
-        var enrolled =
-                (Enrolled)
-                        OfflineAuthorityRunner.run(
-                                directories, journal(directories), new TreeSet<>());
         var ports = new TreeSet<>(List.of(new ServiceSpec.Port("", "TCP", 80, 80, 0)));
         var derived =
                 new DerivedService(
@@ -177,11 +200,6 @@ class IntentControllerTest {
         "spec:, 'spec:\n  fabricCIDR: 172.30.0.0/16'"
     })
     void publishesRevocationWhenFabricChangeIsRejected(String good, String bad) throws Exception {
-        var directories = AuthorityFixtures.demoDirectories(temp);
-        var enrolled =
-                (Enrolled)
-                        OfflineAuthorityRunner.run(
-                                directories, journal(directories), new TreeSet<>());
         var fabric = directories.intent().resolve("fabric.yaml");
         Files.writeString(fabric, Files.readString(fabric).replace(good, bad));
         var registrations = new RegistrationStore(directories.registrations());
@@ -204,11 +222,6 @@ class IntentControllerTest {
 
     @Test
     void reportsInvalidObjectAndAppliesTheRest() throws Exception {
-        var directories = AuthorityFixtures.demoDirectories(temp);
-        var enrolled =
-                (Enrolled)
-                        OfflineAuthorityRunner.run(
-                                directories, journal(directories), new TreeSet<>());
         var before = Set.copyOf(enrolled.published());
         var communities = directories.intent().resolve("communities.yaml");
         var text = Files.readString(communities);
@@ -237,11 +250,6 @@ class IntentControllerTest {
 
     @Test
     void keepsDesiredStateAfterRestartWhenManifestsAreMissing() throws Exception {
-        var directories = AuthorityFixtures.demoDirectories(temp);
-        var enrolled =
-                (Enrolled)
-                        OfflineAuthorityRunner.run(
-                                directories, journal(directories), new TreeSet<>());
         var before = Set.copyOf(enrolled.published());
         var hashBeforeRestart = desiredHash(directories);
         Files.move(directories.intent(), temp.resolve("away"));
@@ -266,12 +274,8 @@ class IntentControllerTest {
 
     @Test
     void retainsPublishedPolicyThatIsLostFromStorageAndSource() throws Exception {
-        var directories = AuthorityFixtures.demoDirectories(temp);
         var lost = Files.writeString(directories.intent().resolve("lost.yaml"), policy("lost"));
-        var enrolled =
-                (Enrolled)
-                        OfflineAuthorityRunner.run(
-                                directories, journal(directories), new TreeSet<>());
+        var withPolicy = enroll(directories);
         var stored = Path.of(directories.lastGood() + ".policies");
         Files.writeString(stored, Files.readString(stored).replace("lost", "[["));
         Files.delete(lost);
@@ -279,7 +283,7 @@ class IntentControllerTest {
         var status = new AtomicReference<>(IntentController.Progress.NONE);
         withController(
                 directories,
-                enrolled,
+                withPolicy,
                 status::set,
                 reconciler -> {
                     await().atMost(Duration.ofSeconds(20))
@@ -316,11 +320,6 @@ class IntentControllerTest {
 
     @Test
     void admitsAClusterFromTheStoreAndRemovesItWithItsManifest() throws Exception {
-        var directories = AuthorityFixtures.demoDirectories(temp);
-        var enrolled =
-                (Enrolled)
-                        OfflineAuthorityRunner.run(
-                                directories, journal(directories), new TreeSet<>());
         var manifest = directories.intent().resolve("shanghai.yaml");
         Files.writeString(
                 manifest,

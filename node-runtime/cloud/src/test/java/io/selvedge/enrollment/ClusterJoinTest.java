@@ -24,6 +24,7 @@ import java.net.ConnectException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -31,6 +32,7 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -38,6 +40,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests clusters joining a host with tokens, over real TLS on the loopback interface. */
 class ClusterJoinTest {
+    /** The clusters that have been enrolled so far. Each test works on copies. */
+    private static final Map<String, LoopbackCluster.Enrolled> ENROLLED = new HashMap<>();
+
+    @TempDir private static Path originals;
+
     private final AtomicReference<Instant> now = new AtomicReference<>(Instant.now());
     private final List<LoopbackCluster> clusters = new ArrayList<>();
 
@@ -49,6 +56,11 @@ class ClusterJoinTest {
     void createClusters() throws IOException {
         host = cluster("beijing", "10.244.0.0/16");
         member = cluster("shanghai", "10.245.0.0/16");
+    }
+
+    @AfterAll
+    static void forgetClusters() {
+        ENROLLED.clear();
     }
 
     @AfterEach
@@ -519,9 +531,14 @@ class ClusterJoinTest {
     }
 
     private LoopbackCluster cluster(String name, String podCidr) throws IOException {
-        clusters.add(
-                new LoopbackCluster(
-                        temp.resolve("cluster" + clusters.size()), name, podCidr, now::get));
+        // The position distinguishes an impostor from the cluster with the same name and CIDR.
+        var key = "%d-%s-%s".formatted(clusters.size(), name, podCidr.replace('/', '-'));
+        var enrolled = ENROLLED.get(key);
+        if (enrolled == null) {
+            enrolled = LoopbackCluster.enroll(originals.resolve(key), name, podCidr);
+            ENROLLED.put(key, enrolled);
+        }
+        clusters.add(new LoopbackCluster(enrolled.copyTo(temp.resolve(key)), now::get));
         return clusters.getLast();
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.authority.DirectoryCopier;
 import io.selvedge.join.EnrollmentDirectoryBuilder;
 import io.selvedge.join.Invitation;
 import io.selvedge.join.InvitationJoin;
@@ -49,6 +50,7 @@ import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,6 +59,8 @@ import org.junit.jupiter.api.io.TempDir;
 class InvitationJoinTest {
     private static final Duration HOUR = Duration.ofHours(1);
 
+    @TempDir private static Path enrolled;
+
     private final AtomicReference<Instant> now = new AtomicReference<>(Instant.now());
     private final AtomicInteger failures = new AtomicInteger();
 
@@ -64,21 +68,27 @@ class InvitationJoinTest {
     private NodeEnrollment enrollment;
     private JoinListener listener;
 
-    @BeforeEach
-    void startListener() throws IOException {
+    @BeforeAll
+    static void enroll() throws IOException {
         var random = new SecureRandom();
-        var root = RootKeyDirectory.create(temp.resolve("root"), random);
+        var root = RootKeyDirectory.create(enrolled.resolve("root"), random);
         var authority =
                 AuthorityDirectory.create(
-                        temp.resolve("authority"), root.signer(), "beijing", random);
-        Files.createDirectory(temp.resolve("intent"));
+                        enrolled.resolve("authority"), root.signer(), "beijing", random);
+        var intent = Files.createDirectory(enrolled.resolve("intent"));
         for (var name : List.of("fabric.yaml", "nodes.yaml", "communities.yaml")) {
-            Files.copy(
-                    Path.of("../../examples/demo").resolve(name),
-                    temp.resolve("intent").resolve(name));
+            Files.copy(Path.of("../../examples/demo").resolve(name), intent.resolve(name));
         }
-        var journal = JournalSettings.parse("h2", "", authority.path());
-        var offline = new OfflineGrantAwaiter(journal, new TreeSet<>());
+        var directories = new TreeMap<String, Path>();
+        directories.put("cloud1", enrolled.resolve("cloud1"));
+        directories.put("edge4", enrolled.resolve("edge4"));
+        new NodeEnrollment(authority, intent, offline(authority)).enroll(directories);
+    }
+
+    @BeforeEach
+    void startListener() throws IOException {
+        DirectoryCopier.copyContents(enrolled, temp);
+        var authority = new AuthorityDirectory(temp.resolve("authority"));
         enrollment =
                 new NodeEnrollment(
                         authority,
@@ -87,13 +97,14 @@ class InvitationJoinTest {
                             if (failures.getAndDecrement() > 0) {
                                 throw new IOException("injected failure: try again");
                             }
-                            return offline.await(directories, decided);
+                            return offline(authority).await(directories, decided);
                         });
-        var directories = new TreeMap<String, Path>();
-        directories.put("cloud1", temp.resolve("cloud1"));
-        directories.put("edge4", temp.resolve("edge4"));
-        enrollment.enroll(directories);
         listener = listen("cloud1");
+    }
+
+    private static GrantAwaiter offline(AuthorityDirectory authority) {
+        return new OfflineGrantAwaiter(
+                JournalSettings.parse("h2", "", authority.path()), new TreeSet<>());
     }
 
     @AfterEach
@@ -483,10 +494,9 @@ class InvitationJoinTest {
     }
 
     private List<SignedRecord> published() throws IOException {
-        var journal = JournalSettings.parse("h2", "", enrollment.authority().path());
         var all =
                 new ArrayList<>(
-                        new OfflineGrantAwaiter(journal, new TreeSet<>())
+                        offline(enrollment.authority())
                                 .await(
                                         enrollment.authority().with(enrollment.manifests()),
                                         _ -> true)

@@ -3,6 +3,7 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.authority.DirectoryCopier;
 import io.selvedge.authority.clusterset.ClusterSetAssembler;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.join.ClusterToken;
@@ -53,11 +54,47 @@ public final class LoopbackCluster implements AutoCloseable {
     private final JoinServerInfo server;
     private long sequence;
 
+    /** The files and the published records of a cluster whose cloud node is enrolled. */
+    record Enrolled(Path directory, String name, List<SignedRecord> records) {
+        Enrolled copyTo(Path target) throws IOException {
+            DirectoryCopier.copyContents(directory, target);
+            return new Enrolled(target, name, records);
+        }
+    }
+
     public LoopbackCluster(Path directory, String name, String podCidr, InstantSource clock)
             throws IOException {
-        this.name = name;
-        this.directory = directory;
+        this(enroll(directory, name, podCidr), clock);
+    }
+
+    LoopbackCluster(Enrolled enrolled, InstantSource clock) throws IOException {
+        this.name = enrolled.name();
+        this.directory = enrolled.directory();
         this.clock = clock;
+        records.addAll(enrolled.records());
+        var node = directory.resolve("cloud1");
+        enrollment =
+                new NodeEnrollment(
+                        new AuthorityDirectory(directory.resolve("authority")),
+                        directory.resolve("intent"),
+                        (_, _) -> new GrantAwaiter.Published(publish(), List.of()));
+        listener =
+                Objects.requireNonNull(
+                        JoinListener.open(
+                                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                                TlsContexts.of(TlsStores.in(node)),
+                                enrollment,
+                                TokenAdmission.NONE,
+                                clock));
+        server =
+                new InvitationIssuer(
+                                enrollment,
+                                List.of("127.0.0.1:" + listener.port()),
+                                NodeIdentity.load(node).grant().ikeKey())
+                        .endpoint();
+    }
+
+    static Enrolled enroll(Path directory, String name, String podCidr) throws IOException {
         var manifests = Files.createDirectories(directory.resolve("intent"));
         Files.writeString(
                 manifests.resolve("fabric.yaml"),
@@ -84,30 +121,9 @@ public final class LoopbackCluster implements AutoCloseable {
         var offline =
                 new OfflineGrantAwaiter(
                         JournalSettings.parse("h2", "", authority.path()), new TreeSet<>());
-        var node = directory.resolve("cloud1");
-        records.addAll(
-                new NodeEnrollment(authority, manifests, offline)
-                        .enroll(new TreeMap<>(Map.of("cloud1", node)))
-                        .published());
-        enrollment =
-                new NodeEnrollment(
-                        authority,
-                        manifests,
-                        (_, _) -> new GrantAwaiter.Published(publish(), List.of()));
-        listener =
-                Objects.requireNonNull(
-                        JoinListener.open(
-                                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                                TlsContexts.of(TlsStores.in(node)),
-                                enrollment,
-                                TokenAdmission.NONE,
-                                clock));
-        server =
-                new InvitationIssuer(
-                                enrollment,
-                                List.of("127.0.0.1:" + listener.port()),
-                                NodeIdentity.load(node).grant().ikeKey())
-                        .endpoint();
+        var nodes = new TreeMap<>(Map.of("cloud1", directory.resolve("cloud1")));
+        var result = new NodeEnrollment(authority, manifests, offline).enroll(nodes);
+        return new Enrolled(directory, name, List.copyOf(result.published()));
     }
 
     public NodeEnrollment enrollment() {
