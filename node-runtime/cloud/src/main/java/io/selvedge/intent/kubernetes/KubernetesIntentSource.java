@@ -44,8 +44,6 @@ public final class KubernetesIntentSource implements IntentSource {
      */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(15);
 
-    private static final Duration SESSION_TIMEOUT = HEARTBEAT_INTERVAL.plus(RESPONSE_TIMEOUT);
-
     /**
      * Outages shorter than this are not reported, because dropped connections and server restarts
      * are normal.
@@ -121,11 +119,11 @@ public final class KubernetesIntentSource implements IntentSource {
 
     @Override
     public void start(Consumer<DeclaredObjects> listener) {
-        start(listener, WATCH_TIMEOUT);
+        start(listener, HEARTBEAT_INTERVAL, WATCH_TIMEOUT);
     }
 
-    /** Starts the source with another {@link #WATCH_TIMEOUT}. */
-    void start(Consumer<DeclaredObjects> listener, Duration watchTimeout) {
+    /** Starts the source with another {@link #HEARTBEAT_INTERVAL} and {@link #WATCH_TIMEOUT}. */
+    void start(Consumer<DeclaredObjects> listener, Duration heartbeat, Duration watchTimeout) {
         if (thread != null) {
             throw new IllegalStateException(
                     "internal error: the watcher of the Kubernetes resources has already been"
@@ -135,7 +133,7 @@ public final class KubernetesIntentSource implements IntentSource {
                 Thread.ofPlatform()
                         .daemon()
                         .name("kubernetes-intent")
-                        .start(() -> run(listener, watchTimeout));
+                        .start(() -> run(listener, heartbeat, watchTimeout));
     }
 
     /**
@@ -155,10 +153,11 @@ public final class KubernetesIntentSource implements IntentSource {
         }
     }
 
-    private void run(Consumer<DeclaredObjects> listener, Duration watchTimeout) {
+    private void run(
+            Consumer<DeclaredObjects> listener, Duration heartbeat, Duration watchTimeout) {
         do {
             try (var session = new ApiSession(access, objects)) {
-                follow(session, listener, watchTimeout);
+                follow(session, listener, heartbeat, watchTimeout);
             } catch (InterruptedException interrupted) {
                 return;
             } catch (IOException
@@ -178,7 +177,10 @@ public final class KubernetesIntentSource implements IntentSource {
      * policies are enabled or disabled.
      */
     private void follow(
-            ApiSession session, Consumer<DeclaredObjects> listener, Duration watchTimeout)
+            ApiSession session,
+            Consumer<DeclaredObjects> listener,
+            Duration heartbeat,
+            Duration watchTimeout)
             throws InterruptedException {
         var watched = EnumSet.noneOf(IntentKind.class);
         for (var kind : kinds) {
@@ -197,7 +199,7 @@ public final class KubernetesIntentSource implements IntentSource {
         publish(cache.declared(), listener);
         var versionStoredAt = storeVersion();
         storeAcceptedVersions();
-        session.watch(watched, cache::version, HEARTBEAT_INTERVAL, watchTimeout);
+        session.watch(watched, cache::version, heartbeat, watchTimeout);
         for (var kind : watched) {
             if (cache.replayVersion(kind) > 0) {
                 session.replayDeletions(kind, cache.replayVersion(kind));
@@ -205,7 +207,7 @@ public final class KubernetesIntentSource implements IntentSource {
         }
         boolean watchesPods = cache.needsPods();
         while (!closing && watchesPods == cache.needsPods()) {
-            var deadline = lastContact.plus(SESSION_TIMEOUT);
+            var deadline = lastContact.plus(heartbeat).plus(RESPONSE_TIMEOUT);
             var next = cache.due().isBefore(deadline) ? cache.due() : deadline;
             var left = Duration.between(now(), next);
             var event = session.events().poll(left.toNanos(), TimeUnit.NANOSECONDS);

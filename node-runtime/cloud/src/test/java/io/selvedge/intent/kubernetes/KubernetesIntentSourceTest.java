@@ -38,6 +38,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * errors, which a real server rarely does.
  */
 class KubernetesIntentSourceTest {
+    private static final Duration HEARTBEAT = Duration.ofMillis(100);
+    private static final Duration WATCH_TIMEOUT = Duration.ofMinutes(10);
     private static final String LIST =
             """
             {"apiVersion": "v1", "kind": "List", "metadata": {"resourceVersion": "7"}, "items": []}
@@ -171,7 +173,7 @@ class KubernetesIntentSourceTest {
                   "metadata": {"namespace": "shop", "name": "deny-all", "resourceVersion": "5"}}]
                 """;
         try (var source = source()) {
-            source.start(updates::add);
+            source.start(updates::add, HEARTBEAT, WATCH_TIMEOUT);
             await().atMost(Duration.ofSeconds(20)).until(() -> heartbeats.get() > 0);
             assertThat(version().of(IntentKind.POLICY).read()).isZero();
 
@@ -190,7 +192,7 @@ class KubernetesIntentSourceTest {
     void continuesFromLastVersionWithoutListingWhenWatchesTimeOut() throws IOException {
         watchDuration = Duration.ofSeconds(3);
         try (var source = source()) {
-            source.start(updates::add, watchDuration);
+            source.start(updates::add, HEARTBEAT, watchDuration);
             await().atMost(Duration.ofSeconds(40)).until(() -> !nodeWatches.isEmpty());
             serverVersion = 9;
 
@@ -208,7 +210,7 @@ class KubernetesIntentSourceTest {
     void listsAgainWhenWatchDoesNotEndAtItsTimeout(int seconds, int timeout) throws IOException {
         watchDuration = Duration.ofSeconds(seconds);
         try (var source = source()) {
-            source.start(updates::add, Duration.ofSeconds(timeout));
+            source.start(updates::add, HEARTBEAT, Duration.ofSeconds(timeout));
 
             await().atMost(Duration.ofSeconds(40))
                     .until(() -> lists.get() > IntentKind.values().length);
@@ -219,7 +221,7 @@ class KubernetesIntentSourceTest {
     void doesNotRelistWhenServerIsSlow() throws IOException {
         heartbeatDelay = Duration.ofSeconds(8);
         try (var source = source()) {
-            source.start(updates::add);
+            source.start(updates::add, HEARTBEAT, WATCH_TIMEOUT);
             await().atMost(Duration.ofSeconds(40)).until(() -> heartbeats.get() == 2);
         }
         assertThat(lists).hasValue(IntentKind.values().length);
