@@ -277,7 +277,7 @@ class AuthorityCommandTest {
             args.add(each.toString());
         }
         int exitCode =
-                Selvedge.commandLine()
+                Selvedge.commandLine(args.getFirst())
                         .setOut(new PrintWriter(output, true))
                         .setErr(new PrintWriter(output, true))
                         .execute(args.toArray(String[]::new));

@@ -325,7 +325,7 @@ class AuthorityCommandsTest {
     }
 
     private int execute(String... args) {
-        return Selvedge.commandLine()
+        return Selvedge.commandLine(args)
                 .setOut(new PrintWriter(out))
                 .setErr(new PrintWriter(err))
                 .execute(args);

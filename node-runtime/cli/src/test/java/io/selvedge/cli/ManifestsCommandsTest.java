@@ -574,7 +574,7 @@ class ManifestsCommandsTest {
     private int execute(String... args) {
         out.getBuffer().setLength(0);
         err.getBuffer().setLength(0);
-        return Selvedge.commandLine()
+        return Selvedge.commandLine(args)
                 .setOut(new PrintWriter(out))
                 .setErr(new PrintWriter(err))
                 .execute(args);

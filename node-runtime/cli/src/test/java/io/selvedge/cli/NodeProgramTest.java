@@ -148,7 +148,7 @@ class NodeProgramTest {
     }
 
     private int run(String... args) {
-        return Selvedge.commandLine()
+        return Selvedge.commandLine(args)
                 .setOut(new PrintWriter(out))
                 .setErr(new PrintWriter(err))
                 .execute(args);

@@ -271,7 +271,7 @@ class RunbooksTest {
     private String selvedge(List<String> arguments) {
         var output = new StringWriter();
         int code =
-                Selvedge.commandLine()
+                Selvedge.commandLine(arguments.getFirst())
                         .setOut(new PrintWriter(output, true))
                         .setErr(new PrintWriter(output, true))
                         .execute(arguments.toArray(String[]::new));
