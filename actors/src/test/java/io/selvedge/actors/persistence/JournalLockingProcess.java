@@ -17,6 +17,8 @@ final class JournalLockingProcess {
         var process =
                 new ProcessBuilder(
                                 java.toString(),
+                                "-XX:TieredStopAtLevel=1",
+                                "-XX:+UseSerialGC",
                                 "-cp",
                                 System.getProperty("java.class.path"),
                                 JournalLockingProcess.class.getName(),
