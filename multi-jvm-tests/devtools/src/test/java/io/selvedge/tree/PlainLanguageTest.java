@@ -10,6 +10,7 @@ import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,9 @@ class PlainLanguageTest {
     private static final Map<String, Object> RETIRED = RULES.getObject("retired").unwrapped();
     private static final Pattern RETIRED_WORD =
             Pattern.compile(String.join("|", RETIRED.keySet()), Pattern.CASE_INSENSITIVE);
+
+    /** The result for each word seen so far. Most words occur many times. */
+    private static final Map<String, Boolean> IS_RETIRED = new HashMap<>();
 
     /** Matches a word of a sentence or of an identifier in camel case or snake case. */
     private static final Pattern WORD =
@@ -102,7 +106,7 @@ class PlainLanguageTest {
         var findings = new ArrayList<String>();
         for (var words = WORD.matcher(checked); words.find(); ) {
             var word = words.group();
-            if (RETIRED_WORD.matcher(word).matches()) {
+            if (IS_RETIRED.computeIfAbsent(word, each -> RETIRED_WORD.matcher(each).matches())) {
                 long line = checked.substring(0, words.end()).lines().count();
                 findings.add(
                         "%s:%d: replace '%s' with %s".formatted(path, line, word, advice(word)));
