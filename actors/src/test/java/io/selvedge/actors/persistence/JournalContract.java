@@ -232,7 +232,7 @@ abstract class JournalContract {
     }
 
     private State ask(ActorRef<Command> counter, Function<ActorRef<State>, Command> message) {
-        return AskPattern.ask(counter, message, Duration.ofSeconds(10), kit.system().scheduler())
+        return AskPattern.ask(counter, message, TIMEOUT, kit.system().scheduler())
                 .toCompletableFuture()
                 .join();
     }

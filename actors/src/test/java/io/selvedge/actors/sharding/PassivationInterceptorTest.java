@@ -81,7 +81,9 @@ class PassivationInterceptorTest {
         var kind = kind(SHORT_RETENTION, entity);
         var sharding = start(kind);
         count(sharding, kind, "1");
-        await().atMost(TIMEOUT).until(() -> inMemory(kind) == 0);
+        await().atMost(TIMEOUT)
+                .ignoreException(CompletionException.class)
+                .until(() -> inMemory(kind) == 0);
         // If recovery takes longer than the idle timeout, one request can start the entity several
         // times.
         var before = starts.get();
