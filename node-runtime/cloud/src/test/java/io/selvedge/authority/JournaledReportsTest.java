@@ -3,7 +3,6 @@
 package io.selvedge.authority;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.tunnel.TunnelEvent;
@@ -20,7 +19,6 @@ import io.selvedge.node.report.ReportingNodes.RunningReporter;
 import io.selvedge.node.report.UnreliableNetwork;
 import io.selvedge.node.testing.SmallFabric;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -32,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
  * duplicates and reorders messages, and the edges, the gateway and the entities restart.
  */
 class JournaledReportsTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int REPORTS_PER_ROUND = 60;
     private static final int ROUNDS = 6;
     private static final int EDGES = 2;
@@ -63,18 +60,17 @@ class JournaledReportsTest {
                 int threshold =
                         round * EDGES * REPORTS_PER_ROUND
                                 + REPORTS_PER_ROUND / 2; // only part of the round has arrived
-                await().atMost(TIMEOUT).until(() -> countGenerated(entities) >= threshold);
+                nodes.advanceUntil(() -> countGenerated(entities) >= threshold);
                 switch (round % 3) {
                     case 0 -> entities.restart();
                     case 1 -> restartNode(0, entities);
                     default -> restartNode(1 + round % EDGES, entities);
                 }
             }
-            await().atMost(TIMEOUT)
-                    .until(() ->
-                            countGenerated(entities) == EDGES * ROUNDS * REPORTS_PER_ROUND
-                                    && IntStream.rangeClosed(1, EDGES)
-                                            .allMatch(each -> runningNode(each).isEmpty()));
+            nodes.advanceUntil(() ->
+                    countGenerated(entities) == EDGES * ROUNDS * REPORTS_PER_ROUND
+                            && IntStream.rangeClosed(1, EDGES)
+                                    .allMatch(each -> runningNode(each).isEmpty()));
             for (int edge = 1; edge <= EDGES; edge++) {
                 check(entities, SmallFabric.subject(edge));
             }

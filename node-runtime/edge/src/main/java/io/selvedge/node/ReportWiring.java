@@ -118,6 +118,7 @@ final class ReportWiring {
                                 statusRegistry,
                                 core,
                                 InstantSource.system(),
+                                MonotonicClock.CLOCK,
                                 random.nextLong())));
     }
 

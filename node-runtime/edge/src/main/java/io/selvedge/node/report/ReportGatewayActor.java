@@ -9,7 +9,6 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Subject;
-import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.trust.View;
@@ -76,6 +75,7 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
     private final Signer signer;
     private final ReportSink sink;
     private final InstantSource wallClock;
+    private final InstantSource monotonicClock;
     private final ReportRateLimiter rates = new ReportRateLimiter();
     private final JournalQuotas quotas = new JournalQuotas();
     private HybridClock clock = new HybridClock(HybridTimestamp.ZERO);
@@ -86,16 +86,19 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
             ActorContext<Command> context,
             Signer signer,
             ReportSink sink,
-            InstantSource wallClock) {
+            InstantSource wallClock,
+            InstantSource monotonicClock) {
         super(context);
         this.signer = signer;
         this.sink = sink;
         this.wallClock = wallClock;
+        this.monotonicClock = monotonicClock;
     }
 
     public static Behavior<Command> create(
-            Signer signer, ReportSink sink, InstantSource wallClock) {
-        return Behaviors.setup(context -> new ReportGatewayActor(context, signer, sink, wallClock));
+            Signer signer, ReportSink sink, InstantSource wallClock, InstantSource monotonicClock) {
+        return Behaviors.setup(context ->
+                new ReportGatewayActor(context, signer, sink, wallClock, monotonicClock));
     }
 
     @Override
@@ -117,8 +120,8 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
         var quota = view == null || from == null ? null : quota(view, from);
         if (view == null
                 || from == null
-                || (quota != null && quota.isExhausted(MonotonicClock.CLOCK.instant()))
-                || !rates.take(view, from, cost(received))) {
+                || (quota != null && quota.isExhausted(monotonicClock.instant()))
+                || !rates.take(view, from, cost(received), monotonicClock.instant())) {
             LOG.atDebug()
                     .addKeyValue("from", received.from().address())
                     .log("rejected a report: unknown sender or rate limit exceeded");
@@ -171,11 +174,11 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
                         .addKeyValue("cause", String.valueOf(completed.failure()))
                         .log("failed to write reports to the journal; the nodes will resend them");
             }
-            lastFailure = MonotonicClock.CLOCK.instant();
+            lastFailure = monotonicClock.instant();
             return this;
         }
         if (lastFailure != null
-                && lastFailure.plus(RECOVERY_DELAY).isBefore(MonotonicClock.CLOCK.instant())) {
+                && lastFailure.plus(RECOVERY_DELAY).isBefore(monotonicClock.instant())) {
             lastFailure = null;
             LOG.info("reports are being written to the journal again");
         }

@@ -3,11 +3,11 @@
 package io.selvedge.node.report;
 
 import io.selvedge.model.Subject;
-import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.trust.View;
+import java.time.Instant;
 
 /**
  * Rate-limits the report bytes that each node may send. A node stores the excess on its own disk
@@ -27,9 +27,9 @@ final class ReportRateLimiter {
      * Returns whether a node may send the given number of bytes now, and charges them to the node
      * if so.
      */
-    boolean take(View view, Subject from, int bytes) {
+    boolean take(View view, Subject from, int bytes, Instant now) {
         var grant = view.grant(from);
         var rates = grant == null || grant.payload().isEdge() ? edgeLimiter : cloudLimiter;
-        return rates.tryTake(from, SignedDatagram.cost(bytes), MonotonicClock.CLOCK.instant());
+        return rates.tryTake(from, SignedDatagram.cost(bytes), now);
     }
 }

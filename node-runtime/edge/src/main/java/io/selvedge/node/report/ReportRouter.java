@@ -7,7 +7,6 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Subject;
-import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.QueueStats;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
@@ -17,6 +16,7 @@ import io.selvedge.replication.trust.View;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessageCodec;
+import java.time.InstantSource;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
@@ -53,6 +53,7 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
     private final Subject self;
     private final Supplier<@Nullable View> view;
     private final Receiver receiver;
+    private final InstantSource monotonicClock;
 
     /**
      * The authenticated sender of a datagram.
@@ -76,10 +77,15 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
      *
      * @param view returns the current view, or null if there is none yet
      */
-    ReportRouter(Subject self, Supplier<@Nullable View> view, Receiver receiver) {
+    ReportRouter(
+            Subject self,
+            Supplier<@Nullable View> view,
+            Receiver receiver,
+            InstantSource monotonicClock) {
         this.self = self;
         this.view = view;
         this.receiver = receiver;
+        this.monotonicClock = monotonicClock;
     }
 
     /** Returns the backlog of node reports that wait for the gateway. */
@@ -132,11 +138,11 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
                 && grant != null
                 && grant.payload().recordKey().equals(sender.key())
                 && isWithinRate(currentView, node, grant.payload())
-                && rates.take(currentView, node, sender.bytes());
+                && rates.take(currentView, node, sender.bytes(), monotonicClock.instant());
     }
 
     private boolean isWithinRate(View currentView, Subject node, NodeGrant grant) {
-        var now = MonotonicClock.CLOCK.instant();
+        var now = monotonicClock.instant();
         if (grant.isConnectorOrAuthority()) {
             return isOwnGateway(currentView, node, grant)
                     || cloudLimiter

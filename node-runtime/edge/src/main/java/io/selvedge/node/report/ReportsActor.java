@@ -17,7 +17,6 @@ import io.selvedge.model.HealthChange;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.timer.AdaptiveTicker;
 import io.selvedge.replication.record.SignedEnvelope;
@@ -105,6 +104,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
             StatusRegistry statusRegistry,
             Consumer<NodeInput> core,
             InstantSource wallClock,
+            InstantSource monotonicClock,
             long nonce) {}
 
     private final Dependencies deps;
@@ -119,7 +119,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     // read it
     private volatile @Nullable View view; // volatile because the transport's threads also read it
     private @Nullable String failure;
-    private long rejectionsTakenAt = MonotonicClock.nowMillis();
+    private long rejectionsTakenAt;
     private int diskRetryTicks;
     private long droppedBefore;
     private boolean acknowledged;
@@ -129,6 +129,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
             throws IOException {
         super(context);
         this.deps = deps;
+        this.rejectionsTakenAt = nowMillis();
         this.gateways = new GatewaySelector(deps.self());
         this.file = OutboxFile.open(deps.disk());
         var found = file.contents();
@@ -139,7 +140,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
                         deps.wallClock().instant(),
                         deps.nonce(),
                         deps.settings());
-        this.skewCheck = new ClockSkewCheck(outbox.time(), MonotonicClock.nowMillis());
+        this.skewCheck = new ClockSkewCheck(outbox.time(), nowMillis());
         if (found.corrupt()) {
             deps.statusRegistry().faults().raise(OUTBOX, CORRUPT_MESSAGE);
         }
@@ -149,7 +150,11 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
                 sink == null
                         ? null
                         : context.spawn(
-                                ReportGatewayActor.create(deps.signer(), sink, deps.wallClock()),
+                                ReportGatewayActor.create(
+                                        deps.signer(),
+                                        sink,
+                                        deps.wallClock(),
+                                        deps.monotonicClock()),
                                 "gateway",
                                 DispatcherSelector.defaultDispatcher());
         if (gateway != null) {
@@ -191,8 +196,8 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     }
 
     private Behavior<Command> onTick() {
-        if (MonotonicClock.nowMillis() - rejectionsTakenAt >= REJECTIONS_INTERVAL_MILLIS) {
-            rejectionsTakenAt = MonotonicClock.nowMillis();
+        if (nowMillis() - rejectionsTakenAt >= REJECTIONS_INTERVAL_MILLIS) {
+            rejectionsTakenAt = nowMillis();
             deps.rejections().take().forEach(deps.queue()::offer);
         }
         var taken = deps.queue().drain();
@@ -225,9 +230,9 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
                 && currentView != null
                 && GatewaySelector.isGateway(currentView, from.address(), from.key())) {
             int depthBefore = outbox.status().depth();
-            outbox.received(answer.message(), MonotonicClock.nowMillis());
+            outbox.received(answer.message(), nowMillis());
             acknowledged |= outbox.status().depth() < depthBefore;
-            skewCheck.onCloudTime(answer.message().now(), MonotonicClock.nowMillis());
+            skewCheck.onCloudTime(answer.message().now(), nowMillis());
             write();
             send();
             ticker.wake();
@@ -256,7 +261,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     private Behavior<Command> onAddressAssigned(AddressAssigned assigned) throws IOException {
         if (transport == null) {
             var receiver = new Receiver(getContext().getSelf());
-            var router = new ReportRouter(deps.self(), () -> view, receiver);
+            var router = new ReportRouter(deps.self(), () -> view, receiver, deps.monotonicClock());
             deps.statusRegistry().registerQueue("answers", router::answers);
             if (gateway != null) {
                 deps.statusRegistry().registerQueue("reports", router::reports);
@@ -318,7 +323,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         if (to == null) {
             return;
         }
-        for (var message : outbox.due(MonotonicClock.nowMillis())) {
+        for (var message : outbox.due(nowMillis())) {
             var body = ReportMessageCodec.encode(message);
             currentTransport.send(
                     to, SignedEnvelope.sign(SignedEnvelope.Kind.REPORTS, deps.signer(), body));
@@ -326,7 +331,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     }
 
     private void compareClocks() {
-        var fault = skewCheck.fault(now(), MonotonicClock.nowMillis());
+        var fault = skewCheck.fault(now(), nowMillis());
         if (fault == null) {
             deps.statusRegistry().faults().clear(CLOCK);
         } else {
@@ -344,6 +349,10 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         }
         deps.disk().close();
         return this;
+    }
+
+    private long nowMillis() {
+        return deps.monotonicClock().millis();
     }
 
     private Instant now() {

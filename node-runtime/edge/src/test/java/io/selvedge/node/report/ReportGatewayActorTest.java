@@ -38,6 +38,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the limits that protect the journal from nodes that are trusted but misbehave. */
 class ReportGatewayActorTest {
     private static final Instant NOW = Instant.parse("2026-11-23T04:00:00Z");
+    private static final InstantSource CLOCK = InstantSource.fixed(NOW);
     private static final int HELLOS = 1_000;
 
     private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("fabric"));
@@ -58,10 +59,7 @@ class ReportGatewayActorTest {
                     sinkCalls.incrementAndGet();
                     return CompletableFuture.completedFuture(new ReportAck.EpochOpened(1, 0, true));
                 };
-        var gateway =
-                kit.spawn(
-                        ReportGatewayActor.create(
-                                fabric.signer(0), sink, InstantSource.fixed(NOW)));
+        var gateway = kit.spawn(ReportGatewayActor.create(fabric.signer(0), sink, CLOCK, CLOCK));
         gateway.tell(new ReportGatewayActor.UpdateView(fabric.view()));
 
         for (int nonce = 1; nonce <= HELLOS; nonce++) {
@@ -87,10 +85,7 @@ class ReportGatewayActorTest {
                             ? CompletableFuture.completedFuture(new ReportAck.Journaled(1, 0))
                             : CompletableFuture.failedFuture(new IllegalStateException("away"));
                 };
-        var gateway =
-                kit.spawn(
-                        ReportGatewayActor.create(
-                                fabric.signer(0), sink, InstantSource.fixed(NOW)));
+        var gateway = kit.spawn(ReportGatewayActor.create(fabric.signer(0), sink, CLOCK, CLOCK));
         gateway.tell(new ReportGatewayActor.UpdateView(fabric.view()));
         var report =
                 new TimestampedReport(
@@ -122,7 +117,8 @@ class ReportGatewayActorTest {
         ReportSink sink =
                 (_, _) -> CompletableFuture.completedFuture(new ReportAck.EpochOpened(1, 0, true));
         var wallClock = new AtomicReference<>(NOW.plus(Duration.ofDays(365)));
-        var gateway = kit.spawn(ReportGatewayActor.create(fabric.signer(0), sink, wallClock::get));
+        var gateway =
+                kit.spawn(ReportGatewayActor.create(fabric.signer(0), sink, wallClock::get, CLOCK));
         gateway.tell(new ReportGatewayActor.UpdateView(fabric.view()));
 
         gateway.tell(hello(1, 1, recorder));

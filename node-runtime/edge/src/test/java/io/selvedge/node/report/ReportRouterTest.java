@@ -15,6 +15,8 @@ import io.selvedge.replication.record.Signer;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessage.Hello;
 import io.selvedge.wire.ReportMessageCodec;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -24,6 +26,9 @@ import org.junit.jupiter.api.Test;
  * sender's messages.
  */
 class ReportRouterTest {
+    private static final InstantSource CLOCK =
+            InstantSource.fixed(Instant.parse("2026-11-23T04:00:00Z"));
+
     private final SmallFabric fabric = new SmallFabric("127.0.86.0/24", 3, 3);
     private final List<ReportMessage> received = new ArrayList<>();
     private final ReportRouter.Receiver receiver =
@@ -43,7 +48,7 @@ class ReportRouterTest {
                 }
             };
     private final ReportRouter router =
-            new ReportRouter(SmallFabric.subject(0), fabric::view, receiver);
+            new ReportRouter(SmallFabric.subject(0), fabric::view, receiver, CLOCK);
 
     @Test
     void acceptsOnlyTrustedSenderFromItsOwnAddress() {
@@ -89,7 +94,7 @@ class ReportRouterTest {
 
     @Test
     void doesNotRateLimitAcksFromGateway() {
-        var edgeRouter = new ReportRouter(SmallFabric.subject(1), fabric::view, receiver);
+        var edgeRouter = new ReportRouter(SmallFabric.subject(1), fabric::view, receiver, CLOCK);
         var body =
                 ReportMessageCodec.encode(
                         new ReportMessage.Ack(fabric.signer(1).key(), 1, 1, HybridTimestamp.ZERO));

@@ -2,7 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.report;
 
+import static org.awaitility.Awaitility.await;
+
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.actor.testkit.typed.javadsl.ManualTime;
 import akka.actor.typed.ActorRef;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.disk.InMemoryFileStorage;
@@ -15,17 +18,19 @@ import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.report.OutboxSettings;
 import java.time.Duration;
-import java.time.InstantSource;
+import java.time.Instant;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Starts reports actors for the nodes of a {@link SmallFabric}. All nodes report to the connector,
- * which is node 0.
+ * which is node 0. Their timers and clocks advance only during {@link #advanceUntil}.
  */
 public final class ReportingNodes implements AutoCloseable {
     private static final OutboxSettings SETTINGS =
@@ -37,8 +42,11 @@ public final class ReportingNodes implements AutoCloseable {
                     Duration.ofSeconds(1),
                     GossipRateLimitTier.AUTHORITY);
     private static final int QUEUE_CAPACITY = 1_000;
+    private static final Duration STEP = Duration.ofSeconds(1);
 
-    private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.load("fabric"));
+    private final ActorTestKit kit =
+            ActorTestKit.create(ManualTime.config().withFallback(ConfigFactory.load("fabric")));
+    private final AtomicReference<Instant> now = new AtomicReference<>(Instant.now());
     private final SmallFabric fabric;
     private final DatagramTransport.Opener network;
     private long starts;
@@ -107,12 +115,27 @@ public final class ReportingNodes implements AutoCloseable {
                                         sink,
                                         statusRegistry,
                                         inputs::add,
-                                        InstantSource.system(),
+                                        now::get,
+                                        now::get,
                                         1_000L * ++starts)));
         actor.tell(new ReportsActor.UpdateView(fabric.view()));
         actor.tell(new ReportsActor.AddressAssigned(fabric.address(node)));
         actor.tell(new ReportsActor.UpdateReachable(new TreeSet<>(Set.of(SmallFabric.subject(0)))));
         return new RunningReporter(actor, queue, statusRegistry, inputs);
+    }
+
+    /** Advances the time in steps until the condition is true. */
+    public void advanceUntil(Callable<Boolean> condition) {
+        await().atMost(Duration.ofMinutes(1))
+                .pollInterval(Duration.ofMillis(10))
+                .until(() -> {
+                    if (condition.call()) {
+                        return true;
+                    }
+                    now.updateAndGet(before -> before.plus(STEP));
+                    ManualTime.get(kit.system()).timePasses(STEP);
+                    return false;
+                });
     }
 
     /** Stops the actor and waits until it has terminated. */

@@ -3,7 +3,6 @@
 package io.selvedge.node.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.selvedge.disk.InMemoryFileStorage;
 import io.selvedge.model.HybridTimestamp;
@@ -22,7 +21,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -37,9 +35,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests edge nodes that send reports to a connector over a lossy in-memory network. */
 class ReportsActorTest {
-    /** The timeout is long because an edge node's journal quota is 300 reports in 25 s. */
-    private static final Duration TIMEOUT = Duration.ofSeconds(90);
-
     private final SmallFabric fabric = new SmallFabric("127.0.87.0/24", 1);
     private final InMemoryReportSink sink = new InMemoryReportSink(10_000);
     private final InMemoryFileStorage disk = new InMemoryFileStorage();
@@ -62,9 +57,9 @@ class ReportsActorTest {
         connector();
         var edge = edge(disk, fabric.signer(1));
         edge.report(decisions(0, 300));
-        await().atMost(TIMEOUT).until(() -> journaledCount() == 300 && edge.isEmpty());
+        nodes.advanceUntil(() -> journaledCount() == 300 && edge.isEmpty());
         edge.report(decisions(300, 310));
-        await().atMost(TIMEOUT).until(() -> journaledCount() == 310 && edge.isEmpty());
+        nodes.advanceUntil(() -> journaledCount() == 310 && edge.isEmpty());
         assertThat(journaled()).containsSubsequence(decisions(0, 300)).endsWith(decision(309));
         assertThat(edge.statusRegistry().backlogs()).containsOnlyKeys("intake", "answers");
     }
@@ -75,13 +70,12 @@ class ReportsActorTest {
         connector();
         var first = edge(disk, fabric.signer(1));
         first.report(decisions(0, 50));
-        await().atMost(TIMEOUT)
-                .until(() -> first.depth() == 52); // plus one report for the start and one
-        // for the new disk
+        // The start and the new disk each add one report.
+        nodes.advanceUntil(() -> first.depth() == 52);
         nodes.stop(first);
         var second = edge(disk, fabric.signer(1));
         partitioned.set(false);
-        await().atMost(TIMEOUT).until(() -> journaledCount() == 50 && second.isEmpty());
+        nodes.advanceUntil(() -> journaledCount() == 50 && second.isEmpty());
         assertThat(journaled().stream().filter(report -> report instanceof Report.Gap)).isEmpty();
     }
 
@@ -90,13 +84,13 @@ class ReportsActorTest {
         var queue = new ReportQueue(2);
         queue.offer(decisions(0, 5));
         var edge = nodes.start(1, disk, fabric.signer(1), null, queue);
-        await().atMost(TIMEOUT).until(() -> edge.depth() > 2);
+        nodes.advanceUntil(() -> edge.depth() > 2);
         assertThat(edge.inputs()).isEmpty();
 
         connector();
-        await().atMost(TIMEOUT).until(() -> edge.inputs().size() >= 1);
+        nodes.advanceUntil(() -> edge.inputs().size() >= 1);
         edge.report(decisions(5, 6));
-        await().atMost(TIMEOUT).until(() -> edge.inputs().size() >= 2);
+        nodes.advanceUntil(() -> edge.inputs().size() >= 2);
 
         assertThat(edge.inputs())
                 .startsWith(new ReportsDelivered(false), new ReportsDelivered(true));
@@ -108,11 +102,11 @@ class ReportsActorTest {
         connector();
         var edge = edge(disk, fabric.signer(1));
         edge.report(decisions(0, 5));
-        await().atMost(TIMEOUT).until(() -> edge.statusRegistry().reports().failure() != null);
-        await().atMost(TIMEOUT).until(() -> edge.depth() >= 5);
+        nodes.advanceUntil(() -> edge.statusRegistry().reports().failure() != null);
+        nodes.advanceUntil(() -> edge.depth() >= 5);
         assertThat(journaledCount()).isZero();
         disk.setCapacity(Long.MAX_VALUE);
-        await().atMost(TIMEOUT).until(() -> journaledCount() == 5 && edge.isEmpty());
+        nodes.advanceUntil(() -> journaledCount() == 5 && edge.isEmpty());
         assertThat(edge.statusRegistry().reports().failure()).isNull();
     }
 
@@ -142,18 +136,16 @@ class ReportsActorTest {
         connector();
         var edge = edge(disk, fabric.signer(1));
         edge.report(decisions(0, 5));
-        await().atMost(TIMEOUT).until(() -> journaledCount() == 5 && edge.isEmpty());
+        nodes.advanceUntil(() -> journaledCount() == 5 && edge.isEmpty());
         assertThat(disk.read(OutboxFile.BACKUP_NAME))
                 .as("the corrupt file is preserved unchanged")
                 .isEqualTo(content);
-        await("the fault is reported")
-                .atMost(TIMEOUT)
-                .until(() ->
-                        journaled().stream()
-                                .anyMatch(report ->
-                                        report instanceof Report.Fault(var part, var resolved, _)
-                                                && part.equals("outbox")
-                                                && !resolved));
+        nodes.advanceUntil(() ->
+                journaled().stream()
+                        .anyMatch(report ->
+                                report instanceof Report.Fault(var part, var resolved, _)
+                                        && part.equals("outbox")
+                                        && !resolved));
         assertThat(journaled())
                 .filteredOn(Report.Gap.class::isInstance)
                 .as("gaps only indicate that a report may be missing")
@@ -186,11 +178,11 @@ class ReportsActorTest {
         connector();
         var forger = edge(disk, new SmallFabric("127.0.87.0/24", 1).signer(1));
         forger.report(decisions(0, 5));
-        await().atMost(TIMEOUT).until(() -> forger.depth() > 5);
+        nodes.advanceUntil(() -> forger.depth() > 5);
         nodes.stop(forger);
         var honest = edge(new InMemoryFileStorage(), fabric.signer(1));
         honest.report(decisions(10, 11));
-        await().atMost(TIMEOUT).until(() -> honest.isEmpty());
+        nodes.advanceUntil(() -> honest.isEmpty());
         assertThat(journaled()).contains(decision(10)).doesNotContain(decision(0));
     }
 
@@ -200,7 +192,7 @@ class ReportsActorTest {
         edge.report(decisions(0, 5));
         var received = new AtomicBoolean();
         try (var impostor = network.open(fabric.address(0), (_, _) -> received.set(true))) {
-            await("the edge sends its first message").atMost(TIMEOUT).untilTrue(received);
+            nodes.advanceUntil(received::get);
             var key = fabric.signer(1).key();
             var welcome = new ReportMessage.Welcome(key, 1_000, 9, 0, false, HybridTimestamp.ZERO);
             var body = ReportMessageCodec.encode(welcome);
@@ -210,7 +202,7 @@ class ReportsActorTest {
             }
         }
         connector();
-        await().atMost(TIMEOUT).until(() -> journaledCount() == 5 && edge.isEmpty());
+        nodes.advanceUntil(() -> journaledCount() == 5 && edge.isEmpty());
         var status = edge.statusRegistry().reports().outbox();
         assertThat(status == null ? 0 : status.epoch()).isEqualTo(1);
     }
@@ -219,7 +211,7 @@ class ReportsActorTest {
     void connectorReportsToItself() {
         var connector = connector();
         connector.report(decisions(0, 20));
-        await().atMost(TIMEOUT).until(() -> journaledCount() == 20 && connector.isEmpty());
+        nodes.advanceUntil(() -> journaledCount() == 20 && connector.isEmpty());
     }
 
     private RunningReporter connector() {
