@@ -175,7 +175,8 @@ record NodeWiring(
                                         settings.stunPort(), reflected, statusRegistry.faults()),
                         InstantSource.system()),
                 statusRegistry,
-                Node.PRESSURE::isHigh);
+                Node.PRESSURE::isHigh,
+                MonotonicClock::nowMillis);
     }
 
     private PathController.ProberFactory probers(Purpose use, ProbeRate rate) {

@@ -13,7 +13,6 @@ import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
-import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.timer.AdaptiveTicker;
 import io.selvedge.paths.PeerPath;
@@ -22,6 +21,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -73,6 +73,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     private final PathController controller;
     private final StatusRegistry statusRegistry;
     private final BooleanSupplier busy;
+    private final LongSupplier millis;
     private final boolean connector;
     private final SaPollThrottle throttle = new SaPollThrottle();
 
@@ -87,18 +88,18 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
             TimerScheduler<Command> timers,
             PathController.Dependencies deps,
             StatusRegistry statusRegistry,
-            BooleanSupplier busy) {
+            BooleanSupplier busy,
+            LongSupplier millis) {
         super(context);
         this.statusRegistry = statusRegistry;
         this.busy = busy;
+        this.millis = millis;
         this.connector = deps.direct() == null;
         ticker =
                 new AdaptiveTicker<>(
                         context, timers, new Tick(), TICK, AdaptiveTicker.IDLE_INTERVAL);
         self = context.getSelf();
-        controller =
-                new PathController(
-                        deps, MonotonicClock::nowMillis, task -> self.tell(new ProbeResult(task)));
+        controller = new PathController(deps, millis, task -> self.tell(new ProbeResult(task)));
         deps.relay().onChange(this::requestReconcile);
         if (deps.direct() != null) {
             deps.direct().onChange(this::requestReconcile);
@@ -110,12 +111,16 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
      *
      * @param busy reports whether the host is overloaded, in which case paths are reconciled only
      *     once per second
+     * @param millis a monotonic clock
      */
     public static Behavior<Command> create(
-            PathController.Dependencies deps, StatusRegistry statusRegistry, BooleanSupplier busy) {
+            PathController.Dependencies deps,
+            StatusRegistry statusRegistry,
+            BooleanSupplier busy,
+            LongSupplier millis) {
         return Behaviors.setup(context ->
-                Behaviors.withTimers(
-                        timers -> new PathsActor(context, timers, deps, statusRegistry, busy)));
+                Behaviors.withTimers(timers ->
+                        new PathsActor(context, timers, deps, statusRegistry, busy, millis)));
     }
 
     @Override
@@ -149,7 +154,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
         if (controller.hasClusterPathChanged()) {
             return reconcile();
         }
-        if (!throttle.isDue(MonotonicClock.nowMillis())) {
+        if (!throttle.isDue(millis.getAsLong())) {
             return this; // The request stays pending, so no new request is queued before the next
             // tick.
         }
@@ -215,7 +220,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
 
     private void reconcileIfDue() {
         pending.set(false);
-        long startedAt = MonotonicClock.nowMillis();
+        long startedAt = millis.getAsLong();
         if (controller.plan() == null
                 || !(throttle.isDue(startedAt) || controller.hasClusterPathChanged())) {
             return;
@@ -232,7 +237,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
         var paths = controller.paths();
         long established =
                 paths.values().stream().filter(path -> path.state() == PeerPath.State.UP).count();
-        throttle.recordPoll(connector ? established : 0, startedAt, MonotonicClock.nowMillis());
+        throttle.recordPoll(connector ? established : 0, startedAt, millis.getAsLong());
         statusRegistry.publish(
                 new StatusRegistry.Paths(paths, succeeded && established == paths.size()));
         statusRegistry.publish(new StatusRegistry.Clusters(controller.clusterPaths()));

@@ -14,6 +14,7 @@ import io.selvedge.driver.memory.MemoryIpsec;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.DriverOperationCounter;
+import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.IkeEndpoint;
@@ -35,6 +36,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -93,7 +95,8 @@ class PathsActorTest {
                                         _ -> _ -> {},
                                         InstantSource.system()),
                                 statusRegistry,
-                                busy::get));
+                                busy::get,
+                                MonotonicClock::nowMillis));
         actor.tell(new PathsActor.PlanApplied(plan));
     }
 
@@ -157,7 +160,7 @@ class PathsActorTest {
         establishDirectPath();
         kit.stop(actor);
         int before = routes.operations();
-        startNewActor(kit);
+        startNewActor(kit, MonotonicClock::nowMillis);
         awaitPath(PathType.LAN);
         assertThat(routes.operations()).isEqualTo(before);
     }
@@ -168,10 +171,10 @@ class PathsActorTest {
         kit.stop(actor);
         var manual = ActorTestKit.create(ManualTime.config());
         try {
-            startNewActor(manual);
+            startNewActor(manual, () -> 0);
             pollsIn(manual, 10);
 
-            assertThat(pollsIn(manual, 36)).isEqualTo(10);
+            assertThat(pollsIn(manual, 18)).isEqualTo(5);
 
             for (int i = 0; i < 1_000; i++) {
                 deliverProbeReply(IpResource.PROBE_TOS, 2);
@@ -197,7 +200,7 @@ class PathsActorTest {
         return inputs.stream().filter(NodeInput.PathsObserved.class::isInstance).count();
     }
 
-    private void startNewActor(ActorTestKit system) {
+    private void startNewActor(ActorTestKit system, LongSupplier millis) {
         var parts =
                 new PathController.Dependencies(
                         relay,
@@ -216,7 +219,7 @@ class PathsActorTest {
                         _ -> _ -> {},
                         InstantSource.system());
         statusRegistry.publish(new StatusRegistry.Paths(new TreeMap<>(), false));
-        actor = system.spawn(PathsActor.create(parts, statusRegistry, busy::get));
+        actor = system.spawn(PathsActor.create(parts, statusRegistry, busy::get, millis));
         actor.tell(new PathsActor.PlanApplied(plan));
     }
 

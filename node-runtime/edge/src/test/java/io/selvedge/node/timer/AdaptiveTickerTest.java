@@ -38,7 +38,7 @@ class AdaptiveTickerTest {
                                                 timers,
                                                 TICK,
                                                 Duration.ofSeconds(1),
-                                                Duration.ofSeconds(10)));
+                                                Duration.ofSeconds(5)));
                                 return Behaviors.receiveMessage(message -> {
                                     receive(message);
                                     return Behaviors.same();
@@ -61,16 +61,16 @@ class AdaptiveTickerTest {
 
     @Test
     void ticksAtLongerIntervalOnlyWhileIdle() {
-        assertThat(ticksIn(20)).isEqualTo(20);
+        assertThat(ticksIn(6)).isEqualTo(6);
 
         idle.set(true);
         assertThat(ticksIn(AdaptiveTicker.IDLE_AFTER_TICKS))
                 .isEqualTo(AdaptiveTicker.IDLE_AFTER_TICKS);
-        assertThat(ticksIn(30)).isEqualTo(3);
+        assertThat(ticksIn(10)).isEqualTo(2);
 
         idle.set(false);
-        ticksIn(10);
-        assertThat(ticksIn(20)).isEqualTo(20);
+        ticksIn(5);
+        assertThat(ticksIn(6)).isEqualTo(6);
     }
 
     @Test
