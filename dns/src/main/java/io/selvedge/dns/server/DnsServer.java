@@ -33,8 +33,6 @@ import org.jspecify.annotations.Nullable;
  * {@link #serve}. Thread-safe; only {@link #close} blocks.
  */
 public final class DnsServer implements AutoCloseable {
-    private static final long RESYNC_SECONDS = 5;
-
     private final Settings settings;
     private final BiConsumer<DnsServer, Status> watcher;
     private final DnsSockets sockets;
@@ -52,13 +50,15 @@ public final class DnsServer implements AutoCloseable {
      * @param batching whether to use native epoll with batched UDP I/O; the JDK's sockets are used
      *     if this is false or Netty's native library cannot be loaded
      * @param idle the time after which a TCP connection without queries is closed
+     * @param resync the interval at which resolv.conf is read and failed binds are retried
      */
     public record Settings(
             ResolveSettings resolve,
             Path hostRoot,
             Path resolvConf,
             boolean batching,
-            Duration idle) {}
+            Duration idle,
+            Duration resync) {}
 
     /**
      * An address on which the DNS server listens over UDP and TCP.
@@ -84,8 +84,8 @@ public final class DnsServer implements AutoCloseable {
     /**
      * Creates a server that does not listen yet.
      *
-     * @param watcher receives the status when the endpoints change and every five seconds; it must
-     *     not block
+     * @param watcher receives the status when the endpoints change and at each resync; it must not
+     *     block
      */
     public DnsServer(
             Settings settings, ServiceDnsSnapshot facts, BiConsumer<DnsServer, Status> watcher) {
@@ -95,10 +95,11 @@ public final class DnsServer implements AutoCloseable {
         this.responder =
                 new DnsResponder(settings.resolve(), facts, new SocketResolverIo(sockets), counts);
         this.admission = new DnsClientAccessControl(responder, counts);
+        long interval = settings.resync().toMillis();
         var _ =
                 sockets.loop()
                         .scheduleWithFixedDelay(
-                                this::resync, RESYNC_SECONDS, RESYNC_SECONDS, TimeUnit.SECONDS);
+                                this::resync, interval, interval, TimeUnit.MILLISECONDS);
     }
 
     /**

@@ -65,6 +65,7 @@ class DnsServerTest {
     private final List<AutoCloseable> opened = new ArrayList<>();
     private final BlockingQueue<DnsServer.Status> conditions = new LinkedBlockingQueue<>();
 
+    private Duration resync = Duration.ofHours(1);
     @TempDir private Path directory = Path.of("");
 
     DnsServerTest(boolean batching) {
@@ -226,8 +227,10 @@ class DnsServerTest {
         Files.writeString(
                 directory.resolve("resolv.conf"),
                 "# nameserver 192.0.2.9\nsearch a\nnameserver 127.0.0.77 # first\nnameserver x\n nameserver\t::1\n");
+        resync = Duration.ofMillis(100);
         try (var _ = new ServerSocket(serverAddress.getPort(), 1, serverAddress.getAddress())) {
-            var condition = start(Map.of(), Duration.ofMinutes(1));
+            start(Map.of(), Duration.ofMinutes(1));
+            var condition = await().until(conditions::take, each -> !each.bindErrors().isEmpty());
             assertThat(condition.bindErrors().values())
                     .singleElement()
                     .asString()
@@ -240,7 +243,7 @@ class DnsServerTest {
         var socket = udp("127.0.0.1");
         send(socket, DnsJava.query(TILL, DnsType.A).toWire());
         assertThat(DnsJava.summary(receive(socket))).contains("10.96.0.5");
-        assertThat(conditions.take().bindErrors()).isEmpty();
+        await().until(conditions::take, each -> each.bindErrors().isEmpty());
     }
 
     @Test
@@ -266,7 +269,12 @@ class DnsServerTest {
         var server =
                 new DnsServer(
                         new DnsServer.Settings(
-                                resolve, directory, Path.of("/resolv.conf"), batching, idle),
+                                resolve,
+                                directory,
+                                Path.of("/resolv.conf"),
+                                batching,
+                                idle,
+                                resync),
                         plant.facts(),
                         (_, condition) -> conditions.add(condition));
         opened.addFirst(server);

@@ -61,6 +61,8 @@ public final class PodDnsMonitor implements AutoCloseable {
     private final PodDnsProbe probe;
     private final ActiveFaults faults;
     private final LongSupplier hostChanges;
+    private final Duration probeTimeout;
+    private final Duration lastProbeTimeout;
     private final Semaphore wakeUps = new Semaphore(0);
     private final AtomicBoolean tableChanged = new AtomicBoolean();
     private final Thread worker = Thread.ofVirtual().name("pod-dns").unstarted(this::run);
@@ -82,6 +84,18 @@ public final class PodDnsMonitor implements AutoCloseable {
      */
     public PodDnsMonitor(
             CommandRunner host, ProbeNamespace pod, ActiveFaults faults, LongSupplier hostChanges) {
+        this(host, pod, faults, hostChanges, QUERY_TIMEOUT, LAST_QUERY_TIMEOUT);
+    }
+
+    PodDnsMonitor(
+            CommandRunner host,
+            ProbeNamespace pod,
+            ActiveFaults faults,
+            LongSupplier hostChanges,
+            Duration probeTimeout,
+            Duration lastProbeTimeout) {
+        this.probeTimeout = probeTimeout;
+        this.lastProbeTimeout = lastProbeTimeout;
         this.hostChanges = hostChanges;
         this.table = new DnsNatTable(host);
         this.probe = new PodDnsProbe(host, pod);
@@ -156,7 +170,7 @@ public final class PodDnsMonitor implements AutoCloseable {
         if (now() < probeDue) {
             return;
         }
-        var timeout = failures + 1 < FAILURE_THRESHOLD ? QUERY_TIMEOUT : LAST_QUERY_TIMEOUT;
+        var timeout = failures + 1 < FAILURE_THRESHOLD ? probeTimeout : lastProbeTimeout;
         var failure = listening ? firstFailure(path, timeout, isTcpDue(path)) : null;
         failures = failure == null ? 0 : failures + 1;
         if (failure == null) {

@@ -39,6 +39,8 @@ public record DnsSettings(
      */
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(10);
 
+    private static final Duration RESYNC_INTERVAL = Duration.ofSeconds(5);
+
     static DnsSettings of(Config node) {
         var dns = node.getConfig("dns");
         var addresses =
@@ -78,7 +80,8 @@ public record DnsSettings(
                         Path.of(node.getString("services.root")),
                         Path.of(dns.getString("resolv-conf")),
                         dns.getBoolean("batching"),
-                        IDLE_TIMEOUT),
+                        IDLE_TIMEOUT,
+                        RESYNC_INTERVAL),
                 read(
                         "global.addresses",
                         () ->
@@ -106,7 +109,8 @@ public record DnsSettings(
                 server.hostRoot(),
                 server.resolvConf(),
                 server.batching(),
-                server.idle());
+                server.idle(),
+                server.resync());
     }
 
     /**

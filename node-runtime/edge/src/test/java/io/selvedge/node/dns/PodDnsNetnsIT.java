@@ -103,7 +103,8 @@ class PodDnsNetnsIT {
                         root,
                         Path.of("/resolv.conf"),
                         false,
-                        TIMEOUT);
+                        TIMEOUT,
+                        Duration.ofMillis(200));
         servers.add(
                 node.inside(() -> new DnsServer(settings, facts, (_, now) -> statuses.add(now))));
         servers.getFirst()
@@ -113,6 +114,8 @@ class PodDnsNetnsIT {
                                 .map(each -> new InetSocketAddress(each.toInetAddress(), 53))
                                 .map(each -> new DnsServer.ListenEndpoint(each, false))
                                 .collect(Collectors.toSet()));
+        servers.getFirst().log(0).get(); // waits until the server has processed the endpoints
+        statuses.clear();
         assertThat(statuses.take().bindErrors()).isEmpty();
         table.apply(PATH, false);
     }
@@ -196,7 +199,9 @@ ip address del 169.254.25.10/32 dev lo                                          
     void repairsRulesAndReportsFaultUntilQueriesAreAnswered() {
         var faults = new ActiveFaults();
         node.exec("iptables -P INPUT DROP");
-        try (var monitor = new PodDnsMonitor(node.commands(), probePod, faults, () -> 0)) {
+        var timeout = Duration.ofMillis(300);
+        try (var monitor =
+                new PodDnsMonitor(node.commands(), probePod, faults, () -> 0, timeout, timeout)) {
             monitor.setListening(true);
             monitor.update(PATH);
             assertThat(monitor.check()).startsWith("pods get no answer");

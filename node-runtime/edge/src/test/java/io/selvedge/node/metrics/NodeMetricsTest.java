@@ -233,7 +233,8 @@ class NodeMetricsTest {
                         Path.of("/"),
                         enrollmentDir,
                         false,
-                        Duration.ZERO);
+                        Duration.ZERO,
+                        Duration.ofHours(1));
         try (var server = new DnsServer(settings, facts, (_, _) -> {})) {
             statusRegistry.publish(
                     new DnsServerState.Running(
