@@ -81,7 +81,8 @@ public final class KernelMonitor implements AutoCloseable {
     private volatile long notifiedAt = System.nanoTime();
     private volatile boolean closed;
     private final AtomicBoolean foreignNotifyScheduled = new AtomicBoolean();
-    private final Throttle foreignThrottle = foreignRuleThrottle();
+    private final Throttle foreignThrottle;
+    private final Duration minNotifyInterval;
 
     /**
      * Starts monitoring the network namespace of the calling thread.
@@ -89,6 +90,12 @@ public final class KernelMonitor implements AutoCloseable {
      * @param devices the names of the managed network devices
      */
     public KernelMonitor(Set<String> devices) {
+        this(devices, MIN_NOTIFY_INTERVAL, foreignRuleThrottle());
+    }
+
+    KernelMonitor(Set<String> devices, Duration minNotifyInterval, Throttle foreignThrottle) {
+        this.minNotifyInterval = minNotifyInterval;
+        this.foreignThrottle = foreignThrottle;
         routingEvents = new RoutingEvents(devices);
         Thread.ofPlatform().daemon().name("kernel-monitor").start(this::supervise);
     }
@@ -373,7 +380,7 @@ public final class KernelMonitor implements AutoCloseable {
             runAfter(
                     Math.max(
                             DEBOUNCE_DELAY.toNanos(),
-                            notifiedAt + MIN_NOTIFY_INTERVAL.toNanos() - System.nanoTime()),
+                            notifiedAt + minNotifyInterval.toNanos() - System.nanoTime()),
                     () -> {
                         notifiedAt = System.nanoTime();
                         notifyScheduled.set(false);

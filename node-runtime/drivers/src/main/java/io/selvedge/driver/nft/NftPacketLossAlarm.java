@@ -129,7 +129,11 @@ public enum NftPacketLossAlarm {
      *     listener returns
      */
     public Armed arm(CommandRunner commands, Runnable listener) {
-        var armed = new Armed(commands, listener);
+        return arm(commands, REARM_DELAY, listener);
+    }
+
+    Armed arm(CommandRunner commands, Duration rearmDelay, Runnable listener) {
+        var armed = new Armed(commands, rearmDelay, listener);
         armed.rearm();
         return armed;
     }
@@ -137,13 +141,15 @@ public enum NftPacketLossAlarm {
     /** A quota alarm that has been armed on a host. Thread-safe. */
     public final class Armed {
         private final CommandRunner commands;
+        private final Duration rearmDelay;
         private final Runnable listener;
         private final AtomicBoolean rearmScheduled = new AtomicBoolean();
         private final AtomicBoolean firing = new AtomicBoolean();
         private volatile long nextArmAt = System.nanoTime();
 
-        private Armed(CommandRunner commands, Runnable listener) {
+        private Armed(CommandRunner commands, Duration rearmDelay, Runnable listener) {
             this.commands = commands;
+            this.rearmDelay = rearmDelay;
             this.listener = listener;
         }
 
@@ -174,7 +180,7 @@ public enum NftPacketLossAlarm {
          */
         public void rearm() {
             if (rearmScheduled.compareAndSet(false, true)) {
-                long delayNanos = Math.max(nextArmAt - System.nanoTime(), REARM_DELAY.toNanos());
+                long delayNanos = Math.max(nextArmAt - System.nanoTime(), rearmDelay.toNanos());
                 Thread.ofVirtual()
                         .name(name)
                         .start(() -> {

@@ -8,6 +8,8 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.testing.NetworkNamespace;
+import io.selvedge.ratelimit.Throttle;
+import io.selvedge.ratelimit.TokenBucketRate;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,10 +70,12 @@ class KernelMonitorNetnsIT {
         try (var kernel = startMonitor()) {
             node.exec("nft -f -", "add element inet selvedge ports { 3 }");
             node.exec("iptables -A FORWARD -j DROP");
-            await().until(() -> foreign.get() == 1);
+            await().until(() -> foreign.get() > 0);
+            awaitIdle(kernel);
+            int before = foreign.get();
             node.exec("iptables -F");
 
-            await().until(() -> foreign.get() == 2);
+            await().until(() -> foreign.get() > before);
             awaitIdle(kernel);
             assertThat(changes).hasValue(0);
         }
@@ -154,7 +158,10 @@ class KernelMonitorNetnsIT {
 
     private KernelMonitor startMonitor() {
         node.exec("nft -f -", TABLE);
-        var kernel = node.inside(() -> new KernelMonitor(Set.of()));
+        var rate = new TokenBucketRate(100, 1, 100);
+        var kernel =
+                node.inside(
+                        () -> new KernelMonitor(Set.of(), Duration.ZERO, new Throttle(rate, rate)));
         await().until(() -> kernel.changes() > 0);
         awaitIdle(kernel);
         kernel.onChange(changes::incrementAndGet);
@@ -164,7 +171,7 @@ class KernelMonitorNetnsIT {
 
     private static void awaitIdle(KernelMonitor kernel) {
         var last = new AtomicLong();
-        await().during(Duration.ofMillis(1_200))
+        await().during(Duration.ofMillis(500))
                 .until(() -> last.getAndSet(kernel.changes()) == last.get());
     }
 }

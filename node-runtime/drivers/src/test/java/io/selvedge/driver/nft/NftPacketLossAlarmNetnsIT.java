@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.driver.ip.KernelMonitor;
+import io.selvedge.driver.testing.EchoServer;
 import io.selvedge.driver.testing.NetworkNamespace;
 import java.time.Duration;
 import java.util.Set;
@@ -49,18 +50,20 @@ class NftPacketLossAlarmNetnsIT {
     @Test
     void firesWhenPodGetsNoResponse() {
         try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
-            var alarm = NftPacketLossAlarm.UNANSWERED.arm(node.commands(), alarms::incrementAndGet);
+            var alarm =
+                    NftPacketLossAlarm.UNANSWERED.arm(
+                            node.commands(), Duration.ZERO, alarms::incrementAndGet);
             kernel.onQuotaDepleted(NftPacketLossAlarm.UNANSWERED.tableName(), alarm::fire);
             await().until(() ->
                     node.exec("nft list tables").contains(NftPacketLossAlarm.UNANSWERED.table()));
 
-            assertThat(podConnects())
-                    .as("the connection is refused, which is a response")
-                    .isFalse();
+            assertThat(connectFromPod())
+                    .as("a refusal is a response")
+                    .isEqualTo(EchoServer.REFUSED);
             await().during(Duration.ofMillis(1_500)).until(() -> alarms.get() == 0);
 
             peer.exec("iptables -A INPUT -p tcp -j DROP");
-            assertThat(podConnects()).isFalse();
+            assertThat(connectFromPod()).isEqualTo(EchoServer.TIMED_OUT);
             await().atMost(Duration.ofSeconds(5)).until(() -> alarms.get() == 1);
         }
     }
@@ -68,7 +71,9 @@ class NftPacketLossAlarmNetnsIT {
     @Test
     void firesWhenProbesOfCloudAgentAreDroppedButNotForOtherPings() {
         try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
-            var alarm = NftPacketLossAlarm.UNRELAYED.arm(node.commands(), alarms::incrementAndGet);
+            var alarm =
+                    NftPacketLossAlarm.UNRELAYED.arm(
+                            node.commands(), Duration.ZERO, alarms::incrementAndGet);
             kernel.onQuotaDepleted(NftPacketLossAlarm.UNRELAYED.tableName(), alarm::fire);
             await().until(() ->
                     node.exec("nft list tables").contains(NftPacketLossAlarm.UNRELAYED.table()));
@@ -84,7 +89,7 @@ class NftPacketLossAlarmNetnsIT {
         }
     }
 
-    private boolean podConnects() {
-        return pod.succeeds("timeout 3 bash -c :</dev/tcp/198.51.100.2/9");
+    private String connectFromPod() {
+        return pod.inside(() -> EchoServer.connect(null, "198.51.100.2", 9));
     }
 }
