@@ -166,7 +166,10 @@ class ViciClientTest {
             assertThatThrownBy(() -> shortTimeoutClient.call("slow"))
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining("slow: no response within 200 ms");
-            assertThat(shortTimeoutClient.call("slow")).isEqualTo(YES);
+            // A slow host can also miss the timeout, but the hung connection would never respond.
+            await().ignoreExceptionsMatching(failure ->
+                            String.valueOf(failure.getMessage()).contains("no response within"))
+                    .until(() -> shortTimeoutClient.call("slow"), YES::equals);
         } finally {
             hang.countDown();
         }

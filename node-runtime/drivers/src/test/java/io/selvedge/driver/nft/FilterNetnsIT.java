@@ -5,6 +5,7 @@ package io.selvedge.driver.nft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
+import io.selvedge.driver.testing.EchoServer;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
@@ -15,7 +16,6 @@ import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
 import io.selvedge.ratelimit.FloodLimits;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -476,15 +476,15 @@ class FilterNetnsIT {
      */
     private static boolean connects(
             NetworkNamespace from, String protocol, String address, int port) {
-        var target = "/dev/%s/%s/%d".formatted(protocol, address, port);
-        try {
-            var command = "exec 3<>" + target + " && echo >&3 && read -t 1 -u 3";
-            var output =
-                    from.commands()
-                            .attempt(Map.of(), "", List.of("timeout", "1", "bash", "-c", command));
-            return output.stderr().contains("refused");
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
-        }
+        return from.inside(
+                        () -> {
+                            if (protocol.equals("tcp")) {
+                                return EchoServer.connect(null, address, port);
+                            }
+                            try (var flow = EchoServer.udpFlow(address, port)) {
+                                return EchoServer.query(flow);
+                            }
+                        })
+                .equals(EchoServer.REFUSED);
     }
 }

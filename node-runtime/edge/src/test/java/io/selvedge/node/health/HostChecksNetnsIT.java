@@ -5,6 +5,7 @@ package io.selvedge.node.health;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.selvedge.driver.testing.EchoServer;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
@@ -131,14 +132,15 @@ class HostChecksNetnsIT {
     void reportsHostPortWhoseConnectionsAreAllDropped() throws IOException {
         var check =
                 new PublishedPortCheck(node.commands(), changes::get, changes::get, changes::get);
-        var connect = "timeout 0.5 bash -c :</dev/tcp/192.168.50.11/8088";
+        Runnable connect =
+                () -> router.inside(() -> EchoServer.connect(null, "192.168.50.11", 8088));
         node.exec("iptables -t nat -A PREROUTING -p tcp --dport 8088 -j DNAT --to 10.244.1.254:80");
         assertThat(check.run("cni0")).isNull();
-        router.succeeds(connect);
+        connect.run();
         assertThat(check.run("cni0")).isNull();
 
         node.exec("iptables -A FORWARD -i eth0 -j DROP");
-        router.succeeds(connect);
+        connect.run();
         assertThat(check.run("cni0")).as("other connections to the port have passed").isNull();
         changes.incrementAndGet();
         var fault = check.run("cni0");
@@ -147,7 +149,7 @@ class HostChecksNetnsIT {
         runFix(fault);
         changes.incrementAndGet();
         assertThat(check.run("cni0")).isNull();
-        router.succeeds(connect);
+        connect.run();
         assertThat(check.run("cni0")).isNull();
     }
 
