@@ -42,12 +42,12 @@ class GossipSocketTest {
     void reportsPortInUseAndBindsOnceItIsFree() throws IOException {
         var received = new LinkedBlockingQueue<Bytes>();
         var faults = new ActiveFaults();
-        var conflictingSocket = new DatagramSocket(46_312, OWN.toInetAddress());
+        var conflictingSocket = new DatagramSocket(0, OWN.toInetAddress());
+        int port = conflictingSocket.getLocalPort();
         try (var socket =
-                GossipSocket.open(
-                        OWN, 46_312, "test-gossip", (_, it) -> received.add(it), faults)) {
+                GossipSocket.open(OWN, port, "test-gossip", (_, it) -> received.add(it), faults)) {
             try (conflictingSocket) {
-                assertThat(faults.active().get("test-gossip")).contains("UDP port 46312");
+                assertThat(faults.active().get("test-gossip")).contains("UDP port " + port);
             }
 
             await().until(() -> {

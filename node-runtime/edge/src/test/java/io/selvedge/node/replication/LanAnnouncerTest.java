@@ -22,7 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LanAnnouncerTest {
-    private static final int PORT = 46_313;
+    /** A port below the ephemeral range, so that no socket of another test can get it. */
+    private static final int PORT = 26_313;
 
     @TempDir private Path directory;
 
