@@ -18,6 +18,7 @@ import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.testkit.TestRunSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,6 +41,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ConnectorFailoverTest {
     private static final Predicate<String> ALL = Set.of("node0", "node2")::contains;
     private static final int SECOND = 2;
+
+    /** The number of edges in the statistical tests. */
+    private static final int EDGES = TestRunSettings.isFull() ? 1_000 : 250;
 
     private final Random random = new Random(7);
     private long now;
@@ -189,13 +193,13 @@ class ConnectorFailoverTest {
     @ValueSource(ints = {10, 25, 45, 70})
     void rarelyFailsOverWhenUplinkBecomesLossy(int percent) {
         var mistaken =
-                IntStream.range(0, 500)
+                IntStream.range(0, EDGES / 2)
                         .filter(_ -> {
                             var edge = settled();
                             run(edge, 10_000, ALL, _ -> random.nextInt(100) >= percent);
                             return !edge.done().isEmpty();
                         });
-        assertThat(mistaken.count()).isLessThanOrEqualTo(2);
+        assertThat(mistaken.count()).isLessThanOrEqualTo(EDGES / 500);
     }
 
     @Test
@@ -288,9 +292,10 @@ class ConnectorFailoverTest {
     }
 
     @Test
-    void failsOverThousandEdgesAtOnceAndStaggersFailback() {
+    void failsOverManyEdgesAtOnceAndStaggersFailback() {
         var edges =
-                IntStream.range(256, 1_256)
+                IntStream.iterate(256, number -> number + 1_000 / EDGES)
+                        .limit(EDGES)
                         .mapToObj(number ->
                                 new FakeEdge(Fabrics.plan(number, Fabrics.view(fabric(number)))))
                         .toList();
@@ -298,7 +303,7 @@ class ConnectorFailoverTest {
         runAll(edges, 30_000, ALL);
         assertThat(edges)
                 .filteredOn(edge -> second.test(edge.activeConnector()))
-                .hasSizeBetween(450, 550);
+                .hasSizeBetween(EDGES * 45 / 100, EDGES * 55 / 100);
         edges.forEach(FakeEdge::done);
 
         runAll(edges, 1_000, second);
@@ -313,7 +318,7 @@ class ConnectorFailoverTest {
                             edges.stream()
                                     .flatMap(edge -> edge.done().stream())
                                     .filter(PathAction.Widen.class::isInstance))
-                    .hasSizeLessThanOrEqualTo(100);
+                    .hasSizeLessThanOrEqualTo(EDGES / 10);
         }
         assertThat(edges).allMatch(edge -> edge.activeConnector().equals(edge.preferred()));
     }

@@ -11,6 +11,7 @@ import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.testkit.TestRunSettings;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -20,6 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ViciLoadConnRequestTest {
+    private static final int PEERS = TestRunSettings.isFull() ? 20_000 : 4_000;
     private static final IkeKey OWN = new IkeKey(Bytes.of(new byte[91]));
     private static final IkeKey PEER = IkeKey.ofHex("01".repeat(91));
 
@@ -153,7 +155,7 @@ class ViciLoadConnRequestTest {
         var daemon = CharonSettings.connector(Path.of("/run/x"), Path.of("/no/charon"));
 
         assertThat(
-                        IntStream.range(0, 10_000)
+                        IntStream.range(0, PEERS / 2)
                                 .mapToObj(number ->
                                         new Connection(
                                                 "cloud1",
@@ -180,7 +182,7 @@ class ViciLoadConnRequestTest {
         var all = Set.of(Cidr.parse("10.0.0.0/8"), Cidr.parse("100.71.0.0/16"));
 
         var reqids =
-                IntStream.range(2, 20_000)
+                IntStream.range(2, PEERS)
                         .mapToObj(number -> "%d.%d".formatted(number / 256, number % 256))
                         .map(octets ->
                                 Set.of(

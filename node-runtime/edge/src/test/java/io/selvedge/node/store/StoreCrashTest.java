@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.disk.InMemoryFileStorage;
 import io.selvedge.model.RecordVersion;
+import io.selvedge.testkit.TestRunSettings;
 import java.io.IOException;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -77,7 +78,8 @@ class StoreCrashTest {
     @Test
     void fullDiskFailsOperationsButLosesNothing() throws IOException {
         int failures = 0;
-        for (long capacity = 60; capacity < 1_500; capacity++) {
+        int step = TestRunSettings.isFull() ? 1 : 5;
+        for (long capacity = 60; capacity < 1_500; capacity += step) {
             var disk = new InMemoryFileStorage();
             var workload = new StoreWorkload(disk, 1 + capacity % 7, COMPACTION_FLOOR);
             disk.setCapacity(capacity);
@@ -95,7 +97,7 @@ class StoreCrashTest {
             workload.run(5);
             workload.recover();
         }
-        assertThat(failures).isGreaterThan(1_000);
+        assertThat(failures).isGreaterThan(1_000 / step);
     }
 
     @Test
