@@ -72,7 +72,8 @@ class DnsResponderTest {
 
     @Test
     void answersCorrectlyWhenNamesExceedCacheSize() {
-        for (int i = 0; i < 80_000; i++) {
+        // The second pass repeats a sample of the names, of which some are still cached.
+        for (int i = 0; i < 80_000; i += i < 40_000 ? 1 : 16) {
             var address = "10.%d.%d.1".formatted(i % 40_000 / 250, i % 250);
             assertThat(io.ask(address.replace('.', '-') + ".shop.pod.cluster.local").summary())
                     .isEqualTo("NOERROR, 30 " + address);

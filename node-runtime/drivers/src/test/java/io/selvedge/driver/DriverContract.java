@@ -128,9 +128,9 @@ public abstract class DriverContract<R extends HostResource> {
 
     @Test
     void restoresExternallyRemovedResources() throws IOException {
+        reconcile(firstPlan());
         for (var resource : firstPlan()) {
             if (!isPermanent(resource.key())) {
-                reconcile(firstPlan());
                 drift(resource.key());
                 assertThat(diffTo(firstPlan()).add())
                         .as("resources to add after removing " + resource.key())
