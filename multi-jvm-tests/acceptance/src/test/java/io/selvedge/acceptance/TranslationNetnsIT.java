@@ -209,13 +209,15 @@ class TranslationNetnsIT {
     }
 
     private static void assertReports(Node hop, Node from, Node to, boolean v6, int ttl) {
-        // The kernel limits ICMP errors per destination, and all tests share these nodes.
+        // A node that forwards IPv6 packets through their incoming device, as the first connector
+        // does, spends the destination's allowance of ICMPv6 errors on redirects.
         hop.host.exec("sysctl -w net.ipv4.icmp_ratelimit=0 net.ipv6.icmp.ratelimit=0");
         var reporter = from.cluster.see(hop.cluster, hop.gateway(v6));
         var ping = "ping -n -c 1 -W 2 -t %d %s || true".formatted(ttl, from.see(to, v6));
-        var error = Pattern.compile("From (\\S+) .*exceeded").matcher(from.pod.exec("sh", ping));
+        var output = from.pod.exec("sh", ping);
+        var error = Pattern.compile("From (\\S+) .*exceeded").matcher(output);
         assertThat(error.results().map(each -> IpAddress.parse(each.group(1))))
-                .as(ping)
+                .as(() -> ping + "\n" + output + hop.host.exec("nstat -as Icmp*"))
                 .containsExactly(reporter);
     }
 
