@@ -2,19 +2,19 @@
 // Copyright the Selvedge authors
 package io.selvedge.acceptance;
 
+import static io.selvedge.acceptance.ExampleClusters.PROGRESS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
 import io.selvedge.lab.ClearTextCounters;
 import io.selvedge.lab.DigResult;
-import io.selvedge.lab.LabSession;
 import io.selvedge.lab.MultiClusterLab;
 import io.selvedge.lab.Netns;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.Pinger;
-import io.selvedge.lab.ProgressPrinter;
 import io.selvedge.lab.ServiceConnectionTester;
-import io.selvedge.testkit.FixtureResetExtension;
+import io.selvedge.testkit.SharedFixture;
+import io.selvedge.testkit.SharesFixture;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,7 +23,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -31,8 +30,9 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Tests the three clusters of {@code examples/multi-cluster} as pods see them: joining, shared
@@ -41,35 +41,25 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
-@ExtendWith(FixtureResetExtension.class)
+@SharesFixture("example-clusters")
+@ResourceLock("large-lab")
 class MultiClusterIT {
-    private static final Duration START_TIMEOUT = Duration.ofSeconds(150);
+    @RegisterExtension
+    static final SharedFixture<ExampleClusters> FIXTURE = ExampleClusters.shared();
+
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String WEB = "web.default.svc.global";
     private static final String STOCK = "stock.default.svc.global";
     private static final Map<String, String> CLUSTER_BY_POD_PREFIX =
             Map.of("bj", "beijing", "sh", "shanghai", "sz", "suzhou");
-    private static final ProgressPrinter PROGRESS = new ProgressPrinter(System.out);
-    private static final LabSession SESSION = LabSession.of("mc", PROGRESS);
 
     private static MultiClusterLab lab;
-
-    private static boolean joined;
 
     @TempDir private Path directory = Path.of("");
 
     @BeforeAll
     static void up() {
-        SESSION.down();
-        joined = false;
-        var example = LabUnderTest.checkout().resolve("examples/multi-cluster");
-        lab = SESSION.upClusters(example, START_TIMEOUT);
-        lab.awaitHealthy(START_TIMEOUT);
-    }
-
-    @AfterAll
-    static void down() {
-        SESSION.down();
+        lab = FIXTURE.get().lab();
     }
 
     @AfterEach
@@ -81,6 +71,7 @@ class MultiClusterIT {
     @Test
     @Order(1)
     void joinsRunningClustersWithoutLosingPackets() {
+        assertThat(FIXTURE.get().isJoined()).as("an earlier test has joined the members").isFalse();
         try (var host = ping("bj-edge", "bj-cloud");
                 var member = ping("sh-edge", "sh-cloud")) {
             LabUnderTest.awaitAnswered(List.of(host, member), TIMEOUT);
@@ -172,7 +163,8 @@ class MultiClusterIT {
         try (var members = ping("sh-edge", "sz-cloud")) {
             lab.host().cut(NetworkPartition.of("beijing", null));
             awaitDisconnected("sh-edge", "bj-cloud");
-            Await.sleep(Duration.ofSeconds(10)); // long enough to detect the loss of the host
+            lab.members().forEach(MultiClusterIT::awaitHostDown);
+            LabUnderTest.awaitAnswered(List.of(members), TIMEOUT);
             assertNothingLost(members);
         }
         var before = address("sz-cloud");
@@ -211,13 +203,8 @@ class MultiClusterIT {
         lab.awaitConnected(TIMEOUT);
     }
 
-    /** Joins the members unless they have joined, and waits for the shared Communities. */
     private static void connect() {
-        if (!joined) {
-            lab.members().forEach(member -> PROGRESS.print(lab.join(member, TIMEOUT)));
-            joined = true;
-        }
-        lab.awaitConnected(TIMEOUT);
+        FIXTURE.get().connect();
     }
 
     private void assertSeesSourceAddresses(String to, List<String> clients) throws IOException {
@@ -255,6 +242,25 @@ class MultiClusterIT {
                         .formatted(source));
         from.run("ping", "-n", "-c", "3", "-i", "0.2", "-W", "1", destination);
         return !to.runOrThrow("nft", "list", "table", "ip", "arrivals").contains("packets 0");
+    }
+
+    /** Waits until every node of a member has detected the loss of the host. */
+    private static void awaitHostDown(String member) {
+        var cluster = lab.cluster(member);
+        for (var node : cluster.topology().nodes()) {
+            awaitEqual(
+                    "the state of the host on %s of %s".formatted(node.name(), member),
+                    List.of("down"),
+                    () ->
+                            cluster.requireStatus(node.name()).document().get("clusters")
+                                            instanceof List<?> all
+                                    ? all.stream()
+                                            .map(each -> (Map<?, ?>) each)
+                                            .filter(each -> "beijing".equals(each.get("name")))
+                                            .map(each -> String.valueOf(each.get("state")))
+                                            .toList()
+                                    : List.of());
+        }
     }
 
     private static void awaitDisconnected(String pod, String... others) {

@@ -2,20 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.acceptance;
 
+import static io.selvedge.acceptance.ExampleClusters.PROGRESS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
 import io.selvedge.lab.ClearTextCounters;
 import io.selvedge.lab.GlobalServiceClient;
-import io.selvedge.lab.LabSession;
 import io.selvedge.lab.MultiClusterLab;
 import io.selvedge.lab.Netns;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.Pinger;
-import io.selvedge.lab.ProgressPrinter;
 import io.selvedge.lab.ServiceConnectionTester;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.testkit.FixtureResetExtension;
+import io.selvedge.testkit.SharedFixture;
+import io.selvedge.testkit.SharesFixture;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -33,33 +32,60 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Tests the direct tunnel between two edges of different clusters. Both edges are behind NAT, and
  * have the same name and the same fabric address. No test may cause a clear-text packet. Requires
  * root.
+ *
+ * <p>The last test revokes an edge, so this class must be the last one that uses the shared lab.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
-@ExtendWith(FixtureResetExtension.class)
+@SharesFixture("example-clusters")
+@ResourceLock("large-lab")
 class RemoteEdgesIT {
+    @RegisterExtension
+    static final SharedFixture<ExampleClusters> FIXTURE = ExampleClusters.shared();
+
     private static final Duration START_TIMEOUT = Duration.ofSeconds(150);
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
-    private static final String NORTH = "north";
-    private static final String SOUTH = "south";
-    private static final List<String> CLUSTERS = List.of(NORTH, SOUTH);
+    private static final String HOST = "beijing";
+    private static final String MEMBER = "shanghai";
+    private static final List<String> CLUSTERS = List.of(HOST, MEMBER);
     private static final String EDGE = "edge1";
     private static final String CONNECTOR = "cloud1";
-    private static final String SOUTH_GATEWAY = "10.245.1.1";
+    private static final String MEMBER_GATEWAY = "10.245.1.1";
     private static final String COMMUNITY =
             """
             apiVersion: fabedge.io/v1alpha1
             kind: Community
             metadata: { name: stores }
-            spec: { members: [north.edge1, south.%s] }
+            spec: { members: [beijing.edge1, shanghai.%s] }
             """;
+
+    /** A global Service with a NodePort, which other clusters must not reach. */
+    private static final String SERVICE =
+            """
+            apiVersion: v1
+            kind: Service
+            metadata: { name: till, labels: { fabedge.io/global-service: "true" } }
+            spec:
+              type: NodePort
+              clusterIP: 10.96.0.80
+              ports: [{ name: web, port: 80, targetPort: 8080, nodePort: 30080 }]
+            ---
+            apiVersion: discovery.k8s.io/v1
+            kind: EndpointSlice
+            metadata: { name: till-1, labels: { kubernetes.io/service-name: till } }
+            addressType: IPv4
+            ports: [{ name: web, port: 8080 }]
+            endpoints: [{ addresses: [10.245.1.2], nodeName: edge1, targetRef: { kind: Pod, name: sh-edge } }]
+            """;
+
     private static final String POLICY =
             """
             apiVersion: networking.k8s.io/v1
@@ -69,36 +95,20 @@ class RemoteEdgesIT {
               podSelector: {}
               ingress: [{ from: [{ ipBlock: { cidr: %s } }] }]
             """;
-    private static final ProgressPrinter PROGRESS = new ProgressPrinter(System.out);
-    private static final LabSession SESSION = LabSession.of("redge", PROGRESS);
 
     private static MultiClusterLab lab;
 
     @TempDir private Path directory = Path.of("");
 
-    /** Starts the lab without STUN, so that the edges use the relay until a test allows it. */
+    /** Leaves only the Community of the two edges, so that the tunnel depends on no other one. */
     @BeforeAll
     static void up() {
-        SESSION.down();
-        var manifests =
-                LabUnderTest.checkout()
-                        .resolve("multi-jvm-tests/acceptance/src/test/resources/remote-edges");
-        lab = SESSION.upClusters(manifests, START_TIMEOUT);
-        lab.awaitHealthy(START_TIMEOUT);
-        for (var cluster : CLUSTERS) {
-            lab.cluster(cluster)
-                    .netns(CONNECTOR)
-                    .nft(
-                            "table ip nostun { chain input { type filter hook input priority 0;"
-                                    + " udp dport 3478 drop; }; }\n");
-        }
-        PROGRESS.print(lab.join(SOUTH, TIMEOUT));
-        lab.awaitConnected(TIMEOUT);
-    }
-
-    @AfterAll
-    static void down() {
-        SESSION.down();
+        lab = FIXTURE.get().lab();
+        assertThat(lab.cluster(HOST).requireStatus(EDGE).fabricAddress())
+                .isEqualTo(lab.cluster(MEMBER).requireStatus(EDGE).fabricAddress());
+        lab.host().applyManifest("communities.yaml", COMMUNITY.formatted(EDGE));
+        lab.cluster(MEMBER).applyManifest("till.yaml", SERVICE);
+        FIXTURE.get().connect();
     }
 
     @AfterEach
@@ -124,11 +134,11 @@ class RemoteEdgesIT {
         await(
                 "the cloud node lists the tunnel",
                 () ->
-                        lab.selvedge(NORTH, "topology")
-                                .matches("(?s).*edge1 +south.edge1 +direct.*"));
-        assertThat(lab.selvedge(NORTH, "explain", EDGE, "south.edge1"))
-                .contains("direct tunnel to the edge south.edge1");
-        assertThat(lab.cluster(NORTH).requireStatus(EDGE).tunnels())
+                        lab.selvedge(HOST, "topology")
+                                .matches("(?s).*edge1 +shanghai.edge1 +direct.*"));
+        assertThat(lab.selvedge(HOST, "explain", EDGE, "shanghai.edge1"))
+                .contains("direct tunnel to the edge shanghai.edge1");
+        assertThat(lab.cluster(HOST).requireStatus(EDGE).tunnels())
                 .as("the peers for gossip and reports")
                 .hasSize(1);
     }
@@ -138,23 +148,23 @@ class RemoteEdgesIT {
     void remoteEdgeReachesNoPortOfTheNode() throws IOException {
         connectDirectly();
         var server =
-                edge(SOUTH)
+                edge(MEMBER)
                         .start(
                                 directory.resolve("host.log"),
                                 "socat",
                                 "TCP4-LISTEN:2222,reuseaddr,fork",
                                 "SYSTEM:echo host");
         try {
-            for (var port : Map.of(2222, "host", 30_080, "south-pod").entrySet()) {
+            for (var port : Map.of(2222, "host", 30_080, "sh-edge").entrySet()) {
                 await(
                         "a local pod reaches port " + port.getKey(),
                         () ->
                                 port.getValue()
-                                        .equals(call(pod(SOUTH), SOUTH_GATEWAY, port.getKey())));
+                                        .equals(call(pod(MEMBER), MEMBER_GATEWAY, port.getKey())));
                 // As on the relay, a NodePort without a backend for the client is refused.
                 var closed = port.getKey() == 30_080 ? ServiceConnectionTester.REFUSED : "";
-                for (var client : List.of(pod(NORTH), edge(NORTH))) {
-                    assertThat(call(client, SOUTH_GATEWAY, port.getKey()))
+                for (var client : List.of(pod(HOST), edge(HOST))) {
+                    assertThat(call(client, MEMBER_GATEWAY, port.getKey()))
                             .as("port %d from %s", port.getKey(), client)
                             .isEqualTo(closed);
                 }
@@ -168,7 +178,7 @@ class RemoteEdgesIT {
     @Order(2)
     void trafficSelectorsContainOnlyThePodCidrs() {
         connectDirectly();
-        assertThat(swanctl(SOUTH, "--list-sas").lines().map(String::strip))
+        assertThat(swanctl(MEMBER, "--list-sas").lines().map(String::strip))
                 .contains("local  10.245.1.0/24", "remote 10.244.1.0/24");
     }
 
@@ -176,15 +186,15 @@ class RemoteEdgesIT {
     @Order(2)
     void networkPolicyAppliesToTheDirectPath() {
         connectDirectly();
-        var south = lab.cluster(SOUTH);
+        var member = lab.cluster(MEMBER);
         try {
-            south.applyManifest("policy.yaml", POLICY.formatted("10.244.9.0/24"));
-            await("the policy denies the pod", () -> callSouth().isEmpty());
-            south.applyManifest("policy.yaml", POLICY.formatted("10.244.1.0/24"));
-            await("the policy allows the pod", () -> callSouth().equals("south-pod"));
+            member.applyManifest("policy.yaml", POLICY.formatted("10.244.9.0/24"));
+            await("the policy denies the pod", () -> callMember().isEmpty());
+            member.applyManifest("policy.yaml", POLICY.formatted("10.244.1.0/24"));
+            await("the policy allows the pod", () -> callMember().equals("sh-edge"));
             assertThat(packetsThroughConnectors()).isZero();
         } finally {
-            south.deleteManifest("policy.yaml", POLICY);
+            member.deleteManifest("policy.yaml", POLICY);
         }
     }
 
@@ -192,9 +202,9 @@ class RemoteEdgesIT {
     @Order(3)
     void fallsBackToTheRelayAndReturns() {
         connectDirectly();
-        try (var ping = ping(NORTH, SOUTH)) {
+        try (var ping = ping(HOST, MEMBER)) {
             LabUnderTest.awaitAnswered(List.of(ping), TIMEOUT);
-            lab.host().cut(NetworkPartition.of("north-store", "south-store"));
+            lab.host().cut(NetworkPartition.of("beijing-store", "shanghai-store"));
             awaitPath("relay", "");
             LabUnderTest.awaitAnswered(List.of(ping), TIMEOUT);
             PROGRESS.print("FIGURE the fallback: " + LabUnderTest.stop(ping));
@@ -207,16 +217,16 @@ class RemoteEdgesIT {
     @Order(4)
     void staysUpWithoutBothClouds() {
         connectDirectly();
-        var client = new GlobalServiceClient(lab.cluster(NORTH), "north-pod");
-        client.awaitServedBy("web.default.svc.global", "south-pod");
+        var client = new GlobalServiceClient(lab.cluster(HOST), "bj-edge");
+        client.awaitServedBy("till.default.svc.global", "sh-edge");
         assertNothingLost(
                 "the loss of both clouds",
                 () -> {
-                    lab.host().cut(NetworkPartition.of("north-cloud", null));
-                    lab.host().cut(NetworkPartition.of("south-cloud", null));
+                    lab.host().cut(NetworkPartition.of("beijing-cloud", null));
+                    lab.host().cut(NetworkPartition.of("shanghai-cloud", null));
                     CLUSTERS.forEach(RemoteEdgesIT::awaitConnectorLost);
                 });
-        client.awaitServedBy("web.default.svc.global", "south-pod");
+        client.awaitServedBy("till.default.svc.global", "sh-edge");
         assertNothingLost("rekeying", RemoteEdgesIT::rekey);
         for (var cluster : CLUSTERS) {
             assertNothingLost(
@@ -233,7 +243,7 @@ class RemoteEdgesIT {
             faults.powerOn(EDGE, false);
             await("the tunnel returns after a reboot in " + cluster, RemoteEdgesIT::reaches);
             awaitConnectorLost(cluster);
-            client.awaitServedBy("web.default.svc.global", "south-pod");
+            client.awaitServedBy("till.default.svc.global", "sh-edge");
         }
     }
 
@@ -247,26 +257,31 @@ class RemoteEdgesIT {
         lab.host().applyManifest("communities.yaml", COMMUNITY.formatted(EDGE));
         connectDirectly();
 
+        lab.selvedge(MEMBER, "cluster", "leave");
+        awaitNoTunnel(MEMBER);
+        joinAgain();
+
         // The other edge receives neither change, like an edge that ignores it.
-        var uninformed = NetworkPartition.of("south-cloud", "south-store");
+        var uninformed = NetworkPartition.of("shanghai-cloud", "shanghai-store");
         lab.host().cut(uninformed);
-        lab.selvedge(NORTH, "cluster", "remove", SOUTH);
-        awaitNoTunnel(NORTH);
+        lab.selvedge(HOST, "cluster", "remove", MEMBER);
+        awaitNoTunnel(HOST);
         lab.host().healAll();
-        lab.join(SOUTH, TIMEOUT);
-        lab.awaitConnected(TIMEOUT);
-        connectDirectly();
+        joinAgain();
 
         lab.host().cut(uninformed);
-        lab.selvedge(SOUTH, "revoke", "--yes", EDGE);
-        awaitNoTunnel(NORTH);
+        lab.selvedge(MEMBER, "revoke", "--yes", EDGE);
+        awaitNoTunnel(HOST);
+    }
+
+    private static void joinAgain() {
+        lab.join(MEMBER, TIMEOUT);
+        lab.awaitConnected(TIMEOUT);
+        connectDirectly();
     }
 
     private static void connectDirectly() {
-        CLUSTERS.forEach(cluster ->
-                lab.cluster(cluster)
-                        .netns(CONNECTOR)
-                        .nft("table ip nostun\ndelete table ip nostun\n"));
+        FIXTURE.get().allowStun();
         awaitPath("direct", "");
     }
 
@@ -314,12 +329,12 @@ class RemoteEdgesIT {
             Supplier<List<String>> ids =
                     () ->
                             Pattern.compile(kind.getLast())
-                                    .matcher(swanctl(NORTH, "--list-sas"))
+                                    .matcher(swanctl(HOST, "--list-sas"))
                                     .results()
                                     .map(match -> match.group(1))
                                     .toList();
             var before = ids.get().getLast();
-            swanctl(NORTH, "--rekey", kind.getFirst(), before);
+            swanctl(HOST, "--rekey", kind.getFirst(), before);
             await(
                     "a new SA replaces %s %s".formatted(kind.getFirst(), before),
                     () -> ids.get().size() == 1 && !ids.get().contains(before));
@@ -328,8 +343,8 @@ class RemoteEdgesIT {
 
     /** Pings in both directions during a change, and checks that every ping is answered. */
     private static void assertNothingLost(String change, Runnable action) {
-        try (var out = ping(NORTH, SOUTH);
-                var back = ping(SOUTH, NORTH)) {
+        try (var out = ping(HOST, MEMBER);
+                var back = ping(MEMBER, HOST)) {
             LabUnderTest.awaitAnswered(List.of(out, back), TIMEOUT);
             action.run();
             LabUnderTest.awaitAnswered(List.of(out, back), TIMEOUT);
@@ -342,7 +357,7 @@ class RemoteEdgesIT {
     /** Sends ten pings, and returns the packets that the connectors decapsulate meanwhile. */
     private static long packetsThroughConnectors() {
         long before = overlayPackets();
-        assertThat(pod(NORTH).runOrThrow("ping", "-n", "-c", "10", "-i", "0.05", address(SOUTH)))
+        assertThat(pod(HOST).runOrThrow("ping", "-n", "-c", "10", "-i", "0.05", address(MEMBER)))
                 .contains(" 0% packet loss");
         return overlayPackets() - before;
     }
@@ -370,11 +385,11 @@ class RemoteEdgesIT {
     }
 
     private static boolean reaches() {
-        return pod(NORTH).run("ping", "-n", "-c", "1", "-W", "1", address(SOUTH)).code() == 0;
+        return pod(HOST).run("ping", "-n", "-c", "1", "-W", "1", address(MEMBER)).code() == 0;
     }
 
-    private static String callSouth() {
-        return call(pod(NORTH), address(SOUTH), 8080);
+    private static String callMember() {
+        return call(pod(HOST), address(MEMBER), 8080);
     }
 
     private static String call(Netns from, String address, int port) {
@@ -389,11 +404,15 @@ class RemoteEdgesIT {
         return lab.cluster(cluster).netns(EDGE);
     }
 
+    private static String podName(String cluster) {
+        return cluster.equals(HOST) ? "bj-edge" : "sh-edge";
+    }
+
     private static Netns pod(String cluster) {
-        return lab.cluster(cluster).netns(cluster + "-pod");
+        return lab.cluster(cluster).netns(podName(cluster));
     }
 
     private static String address(String cluster) {
-        return lab.cluster(cluster).podAddress(cluster + "-pod");
+        return lab.cluster(cluster).podAddress(podName(cluster));
     }
 }

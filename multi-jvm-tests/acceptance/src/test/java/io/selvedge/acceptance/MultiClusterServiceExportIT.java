@@ -7,21 +7,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.ClearTextCounters;
 import io.selvedge.lab.DigResult;
-import io.selvedge.lab.LabSession;
 import io.selvedge.lab.MultiClusterLab;
 import io.selvedge.lab.NetworkPartition;
-import io.selvedge.lab.ProgressPrinter;
 import io.selvedge.lab.ServiceConnectionTester;
-import io.selvedge.testkit.FixtureResetExtension;
+import io.selvedge.testkit.SharedFixture;
+import io.selvedge.testkit.SharesFixture;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Tests ServiceExports in the manifest directories of {@code examples/multi-cluster}. Beijing and
@@ -29,31 +29,28 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * shanghai cannot read its manifests. Requires root.
  */
 @Tag("lab")
-@ExtendWith(FixtureResetExtension.class)
-class ServiceExportIT {
-    private static final Duration START_TIMEOUT = Duration.ofSeconds(200);
+@SharesFixture("example-clusters")
+@ResourceLock("large-lab")
+class MultiClusterServiceExportIT {
+    @RegisterExtension
+    static final SharedFixture<ExampleClusters> FIXTURE = ExampleClusters.shared();
+
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String ORDERS = "orders.default.svc.clusterset.local";
     private static final String DB = "db.default.svc.clusterset.local";
-    private static final ProgressPrinter PROGRESS = new ProgressPrinter(System.out);
-    private static final LabSession SESSION = LabSession.of("svcex", PROGRESS);
 
     private MultiClusterLab lab;
 
     @BeforeEach
     void up() {
-        SESSION.down();
-        lab =
-                SESSION.upClusters(
-                        LabUnderTest.checkout().resolve("examples/multi-cluster"), START_TIMEOUT);
-        lab.awaitHealthy(START_TIMEOUT);
-        lab.members().forEach(member -> PROGRESS.print(lab.join(member, TIMEOUT)));
-        lab.awaitConnected(TIMEOUT);
+        FIXTURE.get().connect();
+        lab = FIXTURE.get().lab();
     }
 
-    @AfterAll
-    static void down() {
-        SESSION.down();
+    @AfterEach
+    void deleteServices() {
+        List.of("beijing", "suzhou")
+                .forEach(cluster -> lab.cluster(cluster).deleteManifest("exported.yaml", ""));
     }
 
     @Test

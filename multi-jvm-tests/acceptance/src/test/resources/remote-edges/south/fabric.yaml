@@ -1,8 +1,0 @@
-apiVersion: selvedge.io/v1alpha1
-kind: Fabric
-metadata: { name: south }
-spec:
-  clusterCIDRs: [10.245.0.0/16]
-  serviceCIDRs: [10.96.0.0/16]
-  fabricCIDR: 100.71.0.0/16
-  connectors: [{ node: cloud1, publicAddresses: [10.99.2.2] }]
