@@ -31,9 +31,9 @@ import org.junit.jupiter.api.io.TempDir;
  * <ul>
  *   <li>The lab tutorial is run in order, and its exit codes and output are compared with the page.
  *   <li>The demo page must show the commands that {@link DemoIT} runs.
- *   <li>The Kubernetes page must show the command that {@link InstallIT} tests. Its {@code
- *       selvedge} commands are only parsed, and its other {@code kubectl} and {@code skopeo}
- *       commands are not checked.
+ *   <li>The Kubernetes page must show the command that {@link HelmIT} tests. Its {@code selvedge}
+ *       commands are only parsed, and its other {@code kubectl} and {@code skopeo} commands are not
+ *       checked.
  * </ul>
  */
 @Tag("lab")

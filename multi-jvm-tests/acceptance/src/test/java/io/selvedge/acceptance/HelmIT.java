@@ -40,12 +40,16 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Tests the life cycle of a Helm release, from the commands in the Helm guide to uninstalling, with
- * the real images on real kubelets. FabEdge initially manages edge3. Requires root.
+ * the real images on real kubelets, and then that of a release of {@code selvedge install}. FabEdge
+ * initially manages edge3. Requires root.
  */
 @Tag("kubernetes")
+@ResourceLock("large-lab")
 class HelmIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(4);
     private static final Path FABEDGE = Path.of("src/test/resources/fabedge").toAbsolutePath();
@@ -69,7 +73,7 @@ class HelmIT {
     }
 
     @Test
-    void installsUpgradesMigratesAndUninstalls() throws Exception {
+    void installsUpgradesMigratesAndUninstalls(@TempDir Path home) throws Exception {
         session.down();
         session.withKubelets()
                 .withBeforeInstall(this::setUpFabEdge)
@@ -89,14 +93,32 @@ class HelmIT {
         checkImageSizesAndSboms();
         checkLeastPrivilege();
         checkKubectlPlugin();
-        checkRollingUpdateLosesNoPackets();
+        var commands = new InstallCommandChecks(session, progress, home);
+        commands.createWorkstation();
+        checkRollingUpdateLosesNoPackets(commands);
         checkUpgradeRaisedHeap();
         checkEdgeDoesNotDependOnMetaServer();
         checkServicesAndAgentSurviveKubeEdgeFaults();
         checkRestoreAfterConnectorDiskLoss();
         checkReinstallNeedsNoManualSteps();
+        commands.checkReleaseOfPlainHelmIsAdopted();
         checkMigrationFromFabEdgeAndBack();
         checkUninstallRestoresHosts();
+
+        commands.purge(); // 'selvedge install' requires this after a purge with kubectl.
+        offerAllEdgesToSelvedge();
+        commands.checkInterruptedInstallIsCompleted();
+        commands.checkSecondRunChangesNothing();
+        commands.checkConnectivityTest();
+        commands.checkReinstallReusesTheAuthority();
+        commands.checkPurgeLeavesNoKeys();
+    }
+
+    /** Makes edge1 an edge again, and retires FabEdge, so that the next agent takes over edge3. */
+    private void offerAllEdgesToSelvedge() {
+        sh("kubectl label node edge1 node-role.kubernetes.io/edge=");
+        sh("kubectl -n fabedge delete deployment fabedge-operator");
+        sh("kubectl label node edge3 selvedge.io/migration-");
     }
 
     private void setUpFabEdge(Lab lab) {
@@ -216,7 +238,7 @@ class HelmIT {
         sh("kubectl -n selvedge delete pod net-tool-cloud1");
     }
 
-    private void checkRollingUpdateLosesNoPackets() {
+    private void checkRollingUpdateLosesNoPackets(InstallCommandChecks commands) {
         await().atMost(TIMEOUT)
                 .until(() ->
                         Stream.ofNullable(lab().status("edge1"))
@@ -247,13 +269,12 @@ class HelmIT {
                     "the rollout of a broken image paused at the first edge and was rolled back");
 
             var start = Instant.now();
-            sh(
-                    UPGRADE
-                            + "--values deploy/chart/frameworks/kubeedge.yaml --set image.tag=next"
-                            + " --set cluster.authorityHeapMiB=320 && kubectl selvedge rollout");
+            commands.upgrade(
+                    "--tag next --values kubeedge.yaml --set cluster.authorityHeapMiB=320");
+            sh("kubectl selvedge rollout");
             assertThat(sh("kubectl selvedge images").lines().skip(1))
                     .hasSize(3)
-                    .allMatch(line -> line.matches(".*:next .*:next"));
+                    .allMatch(line -> line.matches(".* localhost/\\S+:next .*localhost/\\S+:next"));
             var reports = Pinger.stop(List.of(toEdge, toCloud));
             progress.print(
                     "FIGURE rolling update of three nodes in %d s: %s"
@@ -486,6 +507,7 @@ class HelmIT {
                 .allMatch(line -> line.matches("\\+ file: .*/(etc|lib)/selvedge.*"));
         sh("kubectl -n selvedge set env daemonset/uninstall --containers=leave SELVEDGE_PURGE=yes");
         awaitOriginalState("cloud1");
+        sh("kubectl -n selvedge rollout status daemonset/uninstall --timeout=4m");
     }
 
     private void awaitOriginalState(String node) {

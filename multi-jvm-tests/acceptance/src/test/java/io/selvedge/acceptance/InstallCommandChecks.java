@@ -11,66 +11,55 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests {@code selvedge install}, {@code upgrade} and {@code uninstall} with the real images on
- * real kubelets. The test requires root for the lab, but runs the commands as an unprivileged user
- * who has only a Java runtime, Helm and a kubeconfig.
+ * The steps of {@link HelmIT} that test {@code selvedge install}, {@code upgrade}, {@code
+ * connectivity test} and {@code uninstall}. The commands run as an unprivileged user who has only a
+ * Java runtime, Helm and a kubeconfig.
+ *
+ * @param home an empty directory that becomes the user's home directory
  */
-@Tag("kubernetes")
-class InstallIT {
-    private static final Duration TIMEOUT = Duration.ofMinutes(4);
-
+record InstallCommandChecks(LabSession session, ProgressPrinter progress, Path home) {
     /** The lab's control plane does not run in pods, so some values cannot be detected. */
     private static final String INSTALL =
             "install --registry localhost --cni none --values values.yaml";
 
-    private final ProgressPrinter progress = new ProgressPrinter(System.out);
-    private final LabSession session = LabSession.of("install", progress);
-
-    @TempDir private Path home = Path.of("");
-
-    @AfterEach
-    void down() {
-        if (!Boolean.getBoolean("lab.keep")) {
-            session.down();
-        }
-    }
-
-    @Test
-    void installsUpgradesAndUninstallsWithoutRoot() {
-        session.down();
-        session.withKubelets().up(Path.of("src/test/resources/helm"), (_, _) -> List.of(), TIMEOUT);
-        createWorkstation();
-        checkReleaseOfPlainHelmIsAdoptedAndPurged();
-        checkInterruptedInstallIsCompleted();
-        checkSecondRunChangesNothing();
-        checkConnectivityTest();
-        checkUpgradeRetainsValues();
-        checkReinstallReusesTheAuthority();
-    }
-
-    private void createWorkstation() {
+    void createWorkstation() {
         sh(
                 """
                 cp -rL %1$s/target/dist %2$s/dist && cp -L bin/helm values.yaml %2$s &&
+                cp deploy/chart/frameworks/kubeedge.yaml %2$s &&
                 install -D "$KUBECONFIG" %2$s/.kube/config && chown -R 65534:65534 %2$s
                 """
                         .formatted(LabUnderTest.checkout().toAbsolutePath(), home));
     }
 
-    private void checkReleaseOfPlainHelmIsAdoptedAndPurged() {
-        assertThat(selvedge(INSTALL)).contains("no keys were created", "4 of 4 nodes are healthy");
-        assertThat(home.resolve(".selvedge")).doesNotExist();
-        assertThat(selvedge("uninstall --purge --yes")).doesNotContain("the audit log on");
-        assertThat(sh("kubectl -n selvedge get daemonsets,secrets -o name")).isEmpty();
+    /** Upgrades the three nodes that FabEdge does not manage. Passes only the changed values. */
+    void upgrade(String options) {
+        assertThat(selvedge("upgrade " + options)).contains("3 of 3 nodes are healthy");
     }
 
-    private void checkInterruptedInstallIsCompleted() {
+    void checkReleaseOfPlainHelmIsAdopted() {
+        assertThat(selvedge(INSTALL)).contains("no keys were created", "3 of 3 nodes are healthy");
+        assertThat(home.resolve(".selvedge")).doesNotExist();
+    }
+
+    void purge() {
+        assertThat(selvedge("uninstall --purge --yes")).doesNotContain("the audit log on");
+    }
+
+    void checkPurgeLeavesNoKeys() {
+        purge();
+        assertThat(sh("kubectl -n selvedge get daemonsets,secrets -o name")).isEmpty();
+        assertThat(
+                        Path.of(
+                                "/proc",
+                                session.open().kubelet("cloud1").pid(),
+                                "root/var/lib/selvedge/authority"))
+                .doesNotExist();
+    }
+
+    void checkInterruptedInstallIsCompleted() {
         sh(
                 """
                 set -m
@@ -90,14 +79,14 @@ class InstallIT {
         assertThat(sh("kubectl get fabric beijing -o jsonpath={.status.ready}")).isEqualTo("True");
     }
 
-    private void checkSecondRunChangesNothing() {
+    void checkSecondRunChangesNothing() {
         var objects = "kubectl -n selvedge get pods,secrets -o jsonpath={..metadata.uid}";
         var before = sh(objects);
         assertThat(selvedge("install")).contains("the Helm release is up to date");
         assertThat(sh(objects)).isEqualTo(before);
     }
 
-    private void checkConnectivityTest() {
+    void checkConnectivityTest() {
         assertThat(selvedge("connectivity test --junit-file connectivity.xml"))
                 .containsPattern("connector-edge +edge1 +cloud1( +passed){4} +- +passed")
                 .containsPattern("no-community +edge3 +edge1( +-){4} +passed")
@@ -127,16 +116,7 @@ class InstallIT {
                 .isEmpty();
     }
 
-    private void checkUpgradeRetainsValues() {
-        assertThat(selvedge("upgrade --tag next")).contains("4 of 4 nodes are healthy");
-        assertThat(
-                        sh("kubectl -n selvedge get pods -l selvedge.io/placement -o jsonpath={.items[*].spec.containers[0].image}")
-                                .split(" ", -1))
-                .hasSize(4)
-                .allMatch(image -> image.startsWith("localhost/") && image.endsWith(":next"));
-    }
-
-    private void checkReinstallReusesTheAuthority() {
+    void checkReinstallReusesTheAuthority() {
         var root = "cat /proc/%d/root/etc/selvedge/enrolment/root.pub";
         var before = sh(root.formatted(session.open().process("edge1").pid().orElseThrow()));
         assertThat(selvedge("uninstall --yes"))
