@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,7 +44,8 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 @Tag("kubernetes")
 class ChartIT {
     /** Only checks that a control plane can run on this host. The tests start their own. */
-    @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
+    @RegisterExtension
+    static final BeforeAllCallback KUBERNETES = KubernetesServer.availabilityCheck();
 
     static final String CHART = ChartDeployer.CHART_DIRECTORY.toString();
     private static final Path FABEDGE_VALUES =

@@ -6,6 +6,7 @@ import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import io.selvedge.testkit.FixtureResetExtension;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -41,10 +42,16 @@ public final class KubernetesServer extends FixtureResetExtension implements Bef
 
     /**
      * Returns an extension that only skips a test class if the host cannot run a control plane. It
-     * resets nothing after a failed test.
+     * starts nothing, and resets nothing after a failed test.
      */
     public static BeforeAllCallback availabilityCheck() {
-        return context -> new KubernetesServer().beforeAll(context);
+        return _ -> {
+            try {
+                var _ = KubernetesBinaries.find(Path.of("../.."));
+            } catch (KubernetesBinaries.Unavailable reason) {
+                throw new TestAbortedException(reason.getMessage());
+            }
+        };
     }
 
     @Override
