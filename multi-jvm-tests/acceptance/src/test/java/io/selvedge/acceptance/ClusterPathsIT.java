@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Tests the paths between clusters while connectors and links fail. The member {@code west} has two
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
 @ExtendWith(FixtureResetExtension.class)
+@ResourceLock("large-lab")
 class ClusterPathsIT {
     private static final Duration START_TIMEOUT = Duration.ofSeconds(200);
     private static final Duration TIMEOUT = Duration.ofSeconds(45);

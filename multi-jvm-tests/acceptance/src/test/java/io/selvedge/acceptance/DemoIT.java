@@ -19,12 +19,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Runs {@code selvedge demo} as a new user would, both to completion and interrupted with Ctrl-C.
  * Requires root.
  */
 @Tag("demo")
+@ResourceLock("large-lab")
+@ResourceLock("demo-lab")
 class DemoIT {
     private static final Path LAB = Path.of("/run/selvedge-lab/demo");
 

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Tests the three clusters of {@code examples/equal-cidrs}, which all use 10.42.0.0/16 and
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
 @ExtendWith(FixtureResetExtension.class)
+@ResourceLock("large-lab")
 class EqualCidrsIT {
     private static final Duration START_TIMEOUT = Duration.ofSeconds(200);
     private static final Duration TIMEOUT = Duration.ofSeconds(60);

@@ -16,12 +16,14 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Tests the chart's production profile with the real images on real kubelets. The connector is
  * cloud1, and cloud2 runs the authority. Requires root.
  */
 @Tag("kubernetes")
+@ResourceLock("large-lab")
 class ProductionProfileIT {
     private static final Duration TIMEOUT = Duration.ofMinutes(4);
     private static final String UPGRADE =

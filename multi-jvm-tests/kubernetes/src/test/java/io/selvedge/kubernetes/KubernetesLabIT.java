@@ -10,8 +10,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import picocli.CommandLine;
 
 /**
@@ -19,9 +21,11 @@ import picocli.CommandLine;
  * Requires root.
  */
 @Tag("kubernetes")
+@ResourceLock("demo-lab")
 class KubernetesLabIT {
     /** Only checks that a control plane can run on this host. The lab starts its own API server. */
-    @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
+    @RegisterExtension
+    static final BeforeAllCallback KUBERNETES = KubernetesServer.availabilityCheck();
 
     @TempDir private Path directory = Path.of("");
 

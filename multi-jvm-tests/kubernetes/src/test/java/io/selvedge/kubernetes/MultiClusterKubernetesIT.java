@@ -23,12 +23,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Tests a host and a member with an API server each. The member joins through a Secret, and a cloud
  * pod of the host uses global services through a real CoreDNS and a real kube-proxy. Requires root.
  */
 @Tag("kubernetes")
+@ResourceLock("large-lab")
 class MultiClusterKubernetesIT {
     /** Only checks that Kubernetes is available. */
     @RegisterExtension

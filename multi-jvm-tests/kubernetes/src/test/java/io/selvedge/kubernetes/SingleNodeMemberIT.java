@@ -22,12 +22,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Tests a member whose API server, connector and pods share one machine behind a symmetric NAT,
  * with Flannel's layout, a real kube-proxy and a real CoreDNS. Requires root.
  */
 @Tag("kubernetes")
+@ResourceLock("large-lab")
 class SingleNodeMemberIT {
     /** Only checks that Kubernetes is available. */
     @RegisterExtension
