@@ -486,6 +486,7 @@
           <configuration>
             <!-- Excludes each module's own test configuration from the shared test jar. -->
             <excludes><exclude>junit-platform.properties</exclude><exclude>logback-test.xml</exclude></excludes>
+            <skipIfEmpty>true</skipIfEmpty>
             <archive><addMavenDescriptor>false</addMavenDescriptor></archive>
           </configuration>
         </plugin>

@@ -11,6 +11,7 @@ import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.ClusterSetFixture;
 import io.selvedge.plan.service.PeerLink;
+import io.selvedge.testkit.TestRunSettings;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -72,8 +73,8 @@ class DnsResponderTest {
 
     @Test
     void answersCorrectlyWhenNamesExceedCacheSize() {
-        // The second pass repeats a sample of the names, of which some are still cached.
-        for (int i = 0; i < 80_000; i += i < 40_000 ? 1 : 16) {
+        // By default, the second pass repeats a sample of the names. Some are still cached.
+        for (int i = 0; i < 80_000; i += i < 40_000 || TestRunSettings.isFull() ? 1 : 16) {
             var address = "10.%d.%d.1".formatted(i % 40_000 / 250, i % 250);
             assertThat(io.ask(address.replace('.', '-') + ".shop.pod.cluster.local").summary())
                     .isEqualTo("NOERROR, 30 " + address);
