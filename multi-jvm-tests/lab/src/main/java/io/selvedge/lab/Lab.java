@@ -369,22 +369,7 @@ public final class Lab {
                 var running = process(node.name()).pid().isPresent();
                 reasons.put(node.name(), running ? "is not responding yet" : "has no running JVM");
             } else if (!status.isHealthy()) {
-                var unhealthy = new ArrayList<String>();
-                for (var tunnel : status.tunnels()) {
-                    if (!tunnel.health().equals("healthy")) {
-                        unhealthy.add(
-                                "%s %s %s"
-                                        .formatted(tunnel.peer(), tunnel.health(), tunnel.fault()));
-                    }
-                }
-                reasons.put(
-                        node.name(),
-                        "reports health '%s'; unhealthy tunnels: %s; faults: %s; records %s"
-                                .formatted(
-                                        status.health(),
-                                        unhealthy,
-                                        status.faults(),
-                                        status.inSync() ? "in sync" : "not in sync yet"));
+                reasons.put(node.name(), status.describeHealth());
             }
         }
         return reasons;

@@ -20,6 +20,13 @@ import org.jspecify.annotations.Nullable;
  */
 record LabPods(LabPaths paths) {
     /**
+     * A Perl script that sends the pod's name on each TCP connection. It starts no processes, which
+     * can take longer on an overloaded host than clients wait.
+     */
+    private static final String TCP_SERVER_SCRIPT =
+            "$SIG{PIPE} = 'IGNORE'; $s = IO::Socket::IP->new(LocalHost => '::', LocalPort => 8080, Listen => 128, ReuseAddr => 1, V6Only => 0) or die; while (1) { accept($c, $s) or next; syswrite $c, \"$ARGV[0]\\n\"; close $c }";
+
+    /**
      * A Perl script that replies to each UDP datagram with the pod's name. socat is not used
      * because its child processes consume each other's datagrams and then hang.
      */
@@ -92,8 +99,7 @@ options ndots:5
 
     /** Starts the TCP and UDP servers that reply with the pod's name. */
     void startServers(String pod) {
-        startDetached(
-                pod, "socat", "TCP6-LISTEN:8080,reuseaddr,fork,backlog=128", "SYSTEM:echo " + pod);
+        startDetached(pod, "perl", "-MIO::Socket::IP", "-e", TCP_SERVER_SCRIPT, pod);
         startDetached(pod, "perl", "-MIO::Socket::IP", "-e", UDP_SERVER_SCRIPT, pod);
     }
 

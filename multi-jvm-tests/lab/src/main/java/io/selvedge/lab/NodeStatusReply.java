@@ -79,6 +79,19 @@ public record NodeStatusReply(
         return health.equals("healthy") && inSync;
     }
 
+    /** Describes the node's health with everything that can make it unhealthy. */
+    public String describeHealth() {
+        var unhealthy =
+                tunnels().stream()
+                        .filter(tunnel -> !tunnel.health().equals("healthy"))
+                        .map(tunnel ->
+                                "%s %s %s"
+                                        .formatted(tunnel.peer(), tunnel.health(), tunnel.fault()))
+                        .toList();
+        return "reports health '%s'; unhealthy tunnels: %s; faults: %s; records %s"
+                .formatted(health(), unhealthy, faults(), inSync() ? "in sync" : "not in sync yet");
+    }
+
     /**
      * Returns whether the node runs the actor system through which nodes query each other. An edge
      * starts it only after its tunnels are up.

@@ -5,6 +5,7 @@ package io.selvedge.lab;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -23,6 +24,7 @@ public final class Pinger implements AutoCloseable {
     private final Process process;
     private final PingOutput output = new PingOutput();
     private final Thread reader;
+    private final Instant startedAt = Instant.now();
     private String lastLine = "no output yet";
 
     private Pinger(String flow, Process process) {
@@ -61,6 +63,10 @@ public final class Pinger implements AutoCloseable {
         pingers.forEach(Pinger::interrupt);
         var last = until.iterator();
         return pingers.stream().map(pinger -> pinger.report(last.next())).toList();
+    }
+
+    public Instant startedAt() {
+        return startedAt;
     }
 
     /** Returns the highest ICMP sequence number that is known to have been sent. */

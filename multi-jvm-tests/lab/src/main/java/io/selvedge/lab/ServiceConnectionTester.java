@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -21,17 +22,31 @@ public record ServiceConnectionTester(Netns from, String address, int port) {
      * string if the connection times out after one second.
      */
     public String once() {
+        return responder(connect());
+    }
+
+    /** Connects like {@link #once}, but returns the time and the reason if there is no response. */
+    public String onceOrReason() {
+        var result = connect();
+        var responder = responder(result);
+        if (!responder.isEmpty()) {
+            return responder;
+        }
+        return "no response at %s: %s"
+                .formatted(
+                        Instant.now(),
+                        result.code() == 0
+                                ? "connected, but the server sent nothing"
+                                : result.err().strip());
+    }
+
+    private ProcessRunner.Result connect() {
         var host = address.contains(":") ? "[" + address + "]" : address;
-        var result =
-                ProcessRunner.run(
-                        from.enter(
-                                List.of(
-                                        "socat",
-                                        "-T2",
-                                        "-u",
-                                        "TCP:%s:%d,connect-timeout=1".formatted(host, port),
-                                        "-")),
-                        "");
+        var target = "TCP:%s:%d,connect-timeout=1".formatted(host, port);
+        return ProcessRunner.run(from.enter(List.of("socat", "-T2", "-u", target, "-")), "");
+    }
+
+    private static String responder(ProcessRunner.Result result) {
         return result.err().contains("refused")
                 ? REFUSED
                 : result.out().replaceFirst("(?s)\\s.*", "");
