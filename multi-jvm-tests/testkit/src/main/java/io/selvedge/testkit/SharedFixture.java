@@ -14,14 +14,15 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * same {@link SharesFixture} name. Register it in a static field with {@code RegisterExtension}.
  *
  * <p>The fixture starts on first use and is closed after the last class. Each class must undo its
- * changes. After a failure, the fixture is replaced as described in {@link FixtureResetExtension}.
- * Not thread-safe.
+ * changes or call {@link #discardAfterClass}. After a failure, the fixture is replaced as described
+ * in {@link FixtureResetExtension}. Not thread-safe.
  */
 public final class SharedFixture<T extends AutoCloseable> extends FixtureResetExtension
         implements BeforeAllCallback, AfterAllCallback {
     private final Class<T> type;
     private final Callable<T> start;
     private ExtensionContext.@Nullable Store store;
+    private boolean discard;
 
     /** Creates the extension. All classes that share the fixture must start it in the same way. */
     public SharedFixture(Class<T> type, Callable<T> start) {
@@ -43,6 +44,11 @@ public final class SharedFixture<T extends AutoCloseable> extends FixtureResetEx
         return fixture;
     }
 
+    /** Closes the fixture after the current class, so that the next class gets a new one. */
+    public void discardAfterClass() {
+        discard = true;
+    }
+
     @Override
     public void beforeAll(ExtensionContext context) {
         var name =
@@ -54,15 +60,20 @@ public final class SharedFixture<T extends AutoCloseable> extends FixtureResetEx
 
     @Override
     public void afterAll(ExtensionContext context) {
-        if (context.getExecutionException().isPresent()) {
+        if (discard || context.getExecutionException().isPresent()) {
             afterTearDown(context);
         }
     }
 
     @Override
     protected void afterTearDown(ExtensionContext context) {
-        try (var _ = store().remove(type, type)) {
-            // Closes the fixture if it is running.
+        discard = false;
+        var fixture = store().remove(type, type);
+        if (fixture == null) {
+            return;
+        }
+        try {
+            fixture.close();
         } catch (Exception failed) {
             throw new IllegalStateException("failed to close the shared fixture", failed);
         }
