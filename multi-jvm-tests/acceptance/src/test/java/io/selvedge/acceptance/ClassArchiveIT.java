@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.cli.node.NodeMain;
 import io.selvedge.lab.ProcessRunner;
+import io.selvedge.testkit.SharesFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,7 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the nodes' class archives contain what a node loads, and that they are optional. */
 @Tag("lab")
-class ClassArchiveIT {
+@SharesFixture("demo-lab")
+class ClassArchiveIT extends SharedDemoLab {
     private static final Path DIST = Path.of(System.getProperty("selvedge.dist"));
     private static final Path BIN = Path.of(System.getProperty("java.home"), "bin");
 
@@ -29,21 +31,20 @@ class ClassArchiveIT {
 
     /**
      * The JVM's count includes array classes and generated classes. With current lists, 9% of an
-     * edge's classes and 12% of a cloud node's classes are therefore not archived.
+     * edge's classes and 12% of a cloud node's classes are therefore not archived. The limits apply
+     * to nodes that have just started, so this class must be the first to use the lab.
      */
     @Test
     void nodesLoadFewClassesFromOutsideTheArchive() {
-        try (var fabric = LabUnderTest.up("archive")) {
-            fabric.awaitAkkaCluster();
-            for (var node : List.of("edge4", "cloud1")) {
-                long pid = fabric.lab().process(node).pid().orElseThrow();
-                var counts = CLASSES.matcher(run(BIN + "/jcmd", "" + pid, "VM.metaspace"));
-                assertThat(counts.find()).isTrue();
-                int loaded = Integer.parseInt(counts.group(1));
-                assertThat(loaded - Integer.parseInt(counts.group(2)))
-                        .as("unarchived classes on %s; run multi-jvm-tests/record-classes.sh", node)
-                        .isLessThan(loaded / (node.equals("edge4") ? 8 : 6));
-            }
+        fabric.awaitAkkaCluster();
+        for (var node : List.of("edge4", "cloud1")) {
+            long pid = fabric.lab().process(node).pid().orElseThrow();
+            var counts = CLASSES.matcher(run(BIN + "/jcmd", "" + pid, "VM.metaspace"));
+            assertThat(counts.find()).isTrue();
+            int loaded = Integer.parseInt(counts.group(1));
+            assertThat(loaded - Integer.parseInt(counts.group(2)))
+                    .as("unarchived classes on %s; run multi-jvm-tests/record-classes.sh", node)
+                    .isLessThan(loaded / (node.equals("edge4") ? 8 : 6));
         }
     }
 

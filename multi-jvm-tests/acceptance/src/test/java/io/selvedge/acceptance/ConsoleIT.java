@@ -9,8 +9,10 @@ import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.ServiceManifest;
+import io.selvedge.testkit.SharesFixture;
 import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -34,15 +36,14 @@ import org.openqa.selenium.Keys;
  * target/console}. Requires root.
  */
 @Tag("lab")
+@SharesFixture("demo-lab")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-class ConsoleIT {
-    private static final String LAB = "console";
+class ConsoleIT extends SharedDemoLab {
     private static final Path SCREENSHOTS = Path.of("target/console");
     private static final NetworkPartition SITE_CUT = NetworkPartition.of("plant-a", null);
+    private static final String SERVICE_FILE = "service-till.yaml";
     private static final int MAX_LINK_ATTEMPTS = 30;
     private static final String PARTITION = ".diagram .frame.partition";
-
-    private static LabUnderTest fabric;
 
     private static Browser browser;
 
@@ -55,10 +56,17 @@ class ConsoleIT {
 
     @BeforeAll
     static void up() throws IOException, InterruptedException {
-        fabric = LabUnderTest.up(LAB);
         serviceAddress = requireNonNull(fabric.lab().serviceAddress(77));
-        new ServiceManifest("till", serviceAddress, "", "", List.of("edge1-a", "edge4-a"))
-                .apply(fabric.lab());
+        fabric.lab()
+                .applyManifest(
+                        SERVICE_FILE,
+                        new ServiceManifest(
+                                        "till",
+                                        serviceAddress,
+                                        "",
+                                        "",
+                                        List.of("edge1-a", "edge4-a"))
+                                .text(fabric.lab()));
         fabric.awaitStable();
         fabric.awaitAkkaCluster();
         usedLink = newLink();
@@ -92,9 +100,9 @@ class ConsoleIT {
     }
 
     @AfterAll
-    static void down() {
-        try (var _ = fabric;
-                var _ = browser) {
+    static void down() throws IOException {
+        try (var _ = browser) {
+            Files.deleteIfExists(fabric.lab().intentDirectory().resolve(SERVICE_FILE));
             System.out.println("the screenshots are in " + SCREENSHOTS.toAbsolutePath());
         }
     }
@@ -377,7 +385,9 @@ class ConsoleIT {
     private static String newLink() throws IOException, InterruptedException {
         var output = directory.resolve("link.json");
         for (int attempt = 1; ; attempt++) {
-            var command = ForkedSelvedge.start(output, "console", "--lab", LAB, "-o", "json");
+            var command =
+                    ForkedSelvedge.start(
+                            output, "console", "--lab", fabric.lab().name(), "-o", "json");
             assertThat(command.process().waitFor(2, TimeUnit.MINUTES)).isTrue();
             if (command.process().exitValue() == 0) {
                 return String.valueOf(JSON.std.mapFrom(command.readOutput()).get("url"));

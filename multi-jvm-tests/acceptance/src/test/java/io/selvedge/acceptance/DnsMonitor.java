@@ -107,13 +107,17 @@ final class DnsMonitor {
         }
     }
 
+    void assertNoMismatches() {
+        assertThat(mismatches).as("incorrect DNS responses out of %s", answers).isEmpty();
+    }
+
     /**
      * Stops querying and returns the number of responses. Fails the test if a response was
      * incorrect or if there was no response at all.
      */
     long stop() {
         scheduler.close();
-        assertThat(mismatches).as("incorrect DNS responses out of %s", answers).isEmpty();
+        assertNoMismatches();
         assertThat(answers).hasPositiveValue();
         return answers.get();
     }

@@ -9,7 +9,7 @@ import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.PingReport;
 import io.selvedge.lab.Pinger;
 import io.selvedge.node.testing.JsonSchemas;
-import io.selvedge.testkit.FixtureResetExtension;
+import io.selvedge.testkit.SharesFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,15 +22,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -40,26 +37,12 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
-@ExtendWith(FixtureResetExtension.class)
-class FabricGuaranteesIT {
+@SharesFixture("demo-lab")
+class FabricGuaranteesIT extends SharedDemoLab {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long MAX_RESIDENT_MIB = 200;
 
-    private static LabUnderTest fabric;
-
     @TempDir private Path directory = Path.of("");
-
-    @BeforeAll
-    static void up() {
-        fabric = LabUnderTest.up("guarantees");
-    }
-
-    @AfterAll
-    static void down() {
-        try (var lab = fabric) {
-            assertThat(lab.clearTextPackets()).as("cleartext packets during all tests").isZero();
-        }
-    }
 
     @BeforeEach
     void resetLab() {
@@ -70,7 +53,7 @@ class FabricGuaranteesIT {
     @Order(1)
     void fallsBackToRelayWhenDirectPathFails() {
         var ping = fabric.ping("edge1", "edge4");
-        Await.sleep(Duration.ofSeconds(1));
+        LabUnderTest.awaitAnswered(List.of(ping), TIMEOUT);
         fabric.lab().cut(NetworkPartition.of("edge1", "edge4"));
         assertThat(Await.until(TIMEOUT, () -> fabric.path("edge1", "edge4").equals("relay")))
                 .isTrue();
@@ -97,7 +80,8 @@ class FabricGuaranteesIT {
     void updatesConnectivityWhenMemberLeavesAndRejoins() throws IOException {
         var others = List.of(fabric.ping("edge3", "edge4"), fabric.pingFabric("edge4", "edge3"));
         var pings = List.of(fabric.ping("edge1", "edge4"), fabric.ping("edge4", "edge1"));
-        Await.sleep(Duration.ofSeconds(1));
+        LabUnderTest.awaitAnswered(others, TIMEOUT);
+        LabUnderTest.awaitAnswered(pings, TIMEOUT);
         apply(COMMUNITIES.replace(", beijing.edge4]\n---", "]\n---"));
         var unreachableAfter = LabUnderTest.awaitUnanswered(pings, TIMEOUT);
         fabric.logMeasurement(
@@ -152,12 +136,17 @@ class FabricGuaranteesIT {
     void rejectsInvalidManifestWithoutChangingNodes() throws IOException {
         Await.sleep(Duration.ofSeconds(2));
         var before = fabric.operations();
+        int logged = fabric.log("cloud1").length();
         apply(COMMUNITIES.replace("[beijing.edge3, beijing.edge4]", "beijing.edge3"));
         var expected = List.of("communities.yaml:", "spec.members");
         assertThat(
                         Await.until(
                                 TIMEOUT,
-                                () -> expected.stream().allMatch(fabric.log("cloud1")::contains)))
+                                () ->
+                                        expected.stream()
+                                                .allMatch(
+                                                        fabric.log("cloud1").substring(logged)
+                                                                ::contains)))
                 .as("cloud1 logs the file and the invalid field")
                 .isTrue();
         fabric.logMeasurement(
@@ -216,7 +205,7 @@ class FabricGuaranteesIT {
             var node = target.substring(0, target.indexOf(' '));
             var daemon = target.substring(target.indexOf(' ') + 1);
             var pings = new ArrayList<>(pingAllowedPairs());
-            Await.sleep(Duration.ofSeconds(1));
+            LabUnderTest.awaitAnswered(pings, TIMEOUT);
             var process = fabric.daemon(node, daemon);
             long killed = System.nanoTime();
             process.destroyForcibly();
@@ -248,6 +237,7 @@ class FabricGuaranteesIT {
                         "nft add chain inet foreign there");
         foreign.forEach(line -> fabric.run("edge1", line.split(" ")));
         long timesAddedBefore = timesRouteAdded("10.244.4.0/24");
+        int driftsBefore = drifts("reconcile").size();
         var before = hostState();
         var chain = fabric.run("edge1", "nft", "list", "chain", "inet", "selvedge", "backstop");
         fabric.run("edge1", "nft", "flush", "chain", "inet", "selvedge", "backstop");
@@ -268,7 +258,7 @@ class FabricGuaranteesIT {
         assertThat(chain).contains("clear_dropped");
         assertThat(drifts("reconcile"))
                 .as("drift is logged for routes and for filter rules")
-                .hasSizeGreaterThanOrEqualTo(2);
+                .hasSizeGreaterThanOrEqualTo(driftsBefore + 2);
         assertThat(timesRouteAdded("10.244.4.0/24")).isEqualTo(timesAddedBefore + 1);
         fabric.run("edge1", "nft", "delete", "table", "inet", "foreign");
     }
@@ -365,7 +355,7 @@ class FabricGuaranteesIT {
                 assertThat(memory).isBetween(1L, MAX_RESIDENT_MIB);
             }
         }
-        var command = new String[] {"lab", "status", "--lab", "guarantees", "-o", "json"};
+        var command = new String[] {"lab", "status", "--lab", fabric.lab().name(), "-o", "json"};
         var statusCommand = ForkedSelvedge.start(directory.resolve("status"), command);
         assertThat(statusCommand.process().waitFor(30, TimeUnit.SECONDS)).isTrue();
         assertThat(JsonSchemas.violations("status.schema.json", statusCommand.readOutput()))
@@ -381,10 +371,12 @@ class FabricGuaranteesIT {
     @Test
     @Order(10)
     void disconnectsRemovedNodeWithoutAffectingOthers() throws IOException {
+        FIXTURE.discardAfterClass();
         var others = List.of(fabric.ping("edge1", "edge4"), fabric.ping("cloud1", "edge2"));
         var pings = List.of(fabric.ping("edge3", "edge4"), fabric.ping("cloud1", "edge3"));
         var digestsBefore = fabricDigests();
-        Await.sleep(Duration.ofSeconds(1));
+        LabUnderTest.awaitAnswered(others, TIMEOUT);
+        LabUnderTest.awaitAnswered(pings, TIMEOUT);
         // From now on, edge4 can learn of the removal only from other edges.
         fabric.lab().cut(NetworkPartition.of("edge4", "cloud1"));
         apply(COMMUNITIES.replace("beijing.edge3, ", ""));

@@ -7,8 +7,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.lab.Await;
 import io.selvedge.lab.NetworkPartition;
+import io.selvedge.testkit.SharesFixture;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,13 +21,17 @@ import org.junit.jupiter.params.provider.ValueSource;
  * reports the affected tunnel as healthy.
  */
 @Tag("lab")
+@SharesFixture("demo-lab")
 class ForeignFirewallsIT extends HostileHost {
     /** The interval between TCP probes to a peer that answers pings. */
     private static final Duration TCP_PROBE_INTERVAL = Duration.ofMinutes(2);
 
-    @Override
-    String labName() {
-        return "firewalls";
+    /** Deletes the empty tables that iptables leaves behind. */
+    @AfterAll
+    static void deleteFilterTables() {
+        for (var node : List.of("cloud1", "edge1", "edge4")) {
+            fabric.run(node, "nft", "add table ip filter; delete table ip filter");
+        }
     }
 
     @Test

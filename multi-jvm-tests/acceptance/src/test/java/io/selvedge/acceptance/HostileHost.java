@@ -7,29 +7,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.lab.ProcessRunner;
-import io.selvedge.testkit.FixtureResetExtension;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
-import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Base class for tests that interfere with the hosts of the demo lab in the way that other software
  * on a host might. The tests run in the order of their names. Requires root.
  */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.MethodName.class)
-@ExtendWith(FixtureResetExtension.class)
-abstract class HostileHost {
+abstract class HostileHost extends SharedDemoLab {
     /**
      * The time allowed for recovery. The guarantee is 5 s on a dedicated host, but here many nodes
      * and tests share two cores.
@@ -38,28 +31,6 @@ abstract class HostileHost {
 
     static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    LabUnderTest fabric;
-
-    /**
-     * The number of cleartext packets counted so far. A test that causes cleartext packets on
-     * purpose updates this field.
-     */
-    long expectedCleartextPackets;
-
-    /** Returns the name of the lab. */
-    abstract String labName();
-
-    @BeforeAll
-    void up() {
-        fabric = LabUnderTest.up(labName());
-        expectedCleartextPackets = 0;
-    }
-
-    @AfterAll
-    void down() {
-        fabric.close();
-    }
-
     @BeforeEach
     void awaitStable() {
         fabric.awaitStable();
@@ -67,11 +38,7 @@ abstract class HostileHost {
 
     @AfterEach
     void assertNoNewCleartextPackets() {
-        long before = expectedCleartextPackets;
-        expectedCleartextPackets = fabric.clearTextPackets();
-        assertThat(expectedCleartextPackets)
-                .as(() -> "cleartext packets, by counter: " + fabric.lab().counters().read())
-                .isEqualTo(before);
+        fabric.assertNoClearText();
     }
 
     /**

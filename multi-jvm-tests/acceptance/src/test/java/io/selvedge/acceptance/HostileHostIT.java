@@ -5,6 +5,7 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
+import io.selvedge.testkit.SharesFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,13 +24,9 @@ import org.junit.jupiter.params.provider.CsvSource;
  * resources. Requires root.
  */
 @Tag("lab")
+@SharesFixture("demo-lab")
 class HostileHostIT extends HostileHost {
     private static final int DOWNLOAD_BYTES = 100_000;
-
-    @Override
-    String labName() {
-        return "hostile";
-    }
 
     @Test
     void healsAfterAllRulesAndRoutesAreFlushed() {
@@ -257,7 +254,7 @@ class HostileHostIT extends HostileHost {
         } finally {
             // Packets of the LAN are counted as cleartext, because their addresses are in the
             // cluster CIDR.
-            expectedCleartextPackets = fabric.clearTextPackets();
+            fabric.excuseClearText();
         }
     }
 
@@ -297,9 +294,7 @@ class HostileHostIT extends HostileHost {
             assertPingSucceeds("edge3-a", fabric.lab().podAddress("cloud1-a"));
         } finally {
             edge.ip(List.of("link set eth0 up", "route replace default via 192.168.60.1"));
-            expectedCleartextPackets =
-                    fabric.clearTextPackets(); // The uplink's own packets are counted as
-            // cleartext too.
+            fabric.excuseClearText(); // The uplink's own packets are counted too.
         }
     }
 
@@ -337,7 +332,7 @@ class HostileHostIT extends HostileHost {
                 var _ = dropLargePackets("box-plant-a");
                 var _ = dropLargePackets("box-edge4");
                 var _ = dropLargePackets("box-cloud")) {
-            restart(); // Otherwise the next path MTU search is minutes away.
+            triggerPathMtuSearch("edge1");
             assertThat(
                             Await.until(
                                     Duration.ofSeconds(90),
@@ -350,7 +345,7 @@ class HostileHostIT extends HostileHost {
                     .as("download from a peer that may not know the path MTU yet")
                     .hasSize(DOWNLOAD_BYTES);
         } finally {
-            restart();
+            fabric.lab().topology().nodes().forEach(node -> triggerPathMtuSearch(node.name()));
         }
     }
 
@@ -382,9 +377,10 @@ class HostileHostIT extends HostileHost {
         return applyForeignChange(router, "nft " + rules, "nft delete table inet hole");
     }
 
-    private void restart() throws IOException {
-        fabric.lab().process("edge1").kill();
-        fabric.lab().process("edge1").start();
+    /** Changes the host's firewall, after which the node does not wait for its periodic search. */
+    private void triggerPathMtuSearch(String node) {
+        run(node, "nft table inet other { chain unused { counter; }; }");
+        run(node, "nft delete table inet other");
     }
 
     /**
@@ -406,9 +402,7 @@ class HostileHostIT extends HostileHost {
             long counted = fabric.clearTextPackets();
             long started = System.nanoTime();
             fabric.lab().process("edge1").start();
-            assertThat(counted)
-                    .as("cleartext packets before the node agent starts")
-                    .isEqualTo(expectedCleartextPackets);
+            assertThat(counted).as("cleartext packets before the node agent starts").isZero();
             LabUnderTest.awaitAnswered(List.of(toCloud, toEdge), TIMEOUT);
             fabric.logMeasurement(
                     "pods answer %.1f s after the node agent started at boot"
@@ -416,12 +410,8 @@ class HostileHostIT extends HostileHost {
         }
     }
 
-    /**
-     * Must run last, and so have the last name in alphabetical order: afterwards edge1 sends
-     * cleartext like any other host.
-     */
     @Test
-    void uninstallLeavesNoTrace() throws IOException, InterruptedException {
+    void uninstallLeavesNoTraceAndNodeCanStartAgain() throws IOException, InterruptedException {
         fabric.lab().process("edge1").kill();
         var files = fabric.lab().files().resolve("nodes/edge1");
         var uninstall =
@@ -439,7 +429,15 @@ class HostileHostIT extends HostileHost {
         assertThat(run("ip route show table all proto 83")).isEmpty();
         assertThat(run("ip -br link")).doesNotContain("selvedge", "ipsec", "cni0").contains("eth0");
         assertThat(files.resolve("cni/net.d")).isEmptyDirectory();
-        expectedCleartextPackets = fabric.clearTextPackets();
+
+        fabric.lab().process("edge1").start();
+        var conflist = files.resolve("cni/net.d/10-selvedge.conflist");
+        assertThat(Await.until(TIMEOUT, () -> Files.exists(conflist))).isTrue();
+        for (var pod : List.of("edge1-a", "edge1-b")) {
+            fabric.lab().faultInjector().restart(pod, null, false);
+        }
+        assertPingSucceeds("edge1-a", fabric.lab().podAddress("cloud1-a"));
+        fabric.excuseClearText(); // Without Selvedge, edge1 sent cleartext like any other host.
     }
 
     private String netns() {

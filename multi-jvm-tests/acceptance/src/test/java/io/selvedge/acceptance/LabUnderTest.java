@@ -13,6 +13,7 @@ import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import io.selvedge.socket.LineClient;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +26,6 @@ import java.util.NoSuchElementException;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * A running lab, by default the demo fabric, with helper methods to manipulate and query it from
@@ -33,6 +33,7 @@ import java.util.stream.Stream;
  */
 final class LabUnderTest implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(150);
+    private static final int LOG_LINES = 12;
 
     /** The best path for each pair of edges that share a Community and can connect directly. */
     private static final Map<List<String>, String> BEST_PATHS =
@@ -46,6 +47,7 @@ final class LabUnderTest implements AutoCloseable {
     private Lab lab;
     private final ProgressPrinter progress;
     private final DnsMonitor dnsMonitor;
+    private long excusedClearTextPackets;
 
     private LabUnderTest(LabSession session, Lab lab, ProgressPrinter progress) {
         this.session = session;
@@ -151,12 +153,6 @@ final class LabUnderTest implements AutoCloseable {
         return lab.topology().nodes().stream().map(node -> status(node.name())).toList();
     }
 
-    private List<NodeStatusReply> availableStatuses() {
-        return lab.topology().nodes().stream()
-                .flatMap(node -> Stream.ofNullable(lab.status(node.name())))
-                .toList();
-    }
-
     /**
      * Returns the operation count and the cause of the last operation for every driver of every
      * node, counted since the node started.
@@ -223,30 +219,57 @@ final class LabUnderTest implements AutoCloseable {
         return Pinger.stop(List.of(pinger)).getFirst();
     }
 
-    /**
-     * Stops the pingers and asserts that no ping was lost. The failure message includes each node's
-     * drop counters and last log lines.
-     */
+    /** Stops the pingers and asserts that no ping was lost. */
     void assertNothingLost(List<Pinger> pingers) {
         var reports = Pinger.stop(pingers);
-        if (reports.stream().allMatch(report -> report.lostAt().isEmpty())) {
-            return;
+        if (reports.stream().anyMatch(report -> report.lost() > 0)) {
+            throw new AssertionError(
+                    "pings were lost: %s; they were sent 50 ms apart, starting at %s\n%s"
+                            .formatted(
+                                    reports,
+                                    pingers.stream().map(Pinger::startedAt).toList(),
+                                    diagnostics()));
         }
-        var message =
-                new StringBuilder(
-                        "pings were lost (checked at %s): %s".formatted(Instant.now(), reports));
-        for (var node : availableStatuses()) {
-            message.append("\n%s dropped %s".formatted(node.node(), node.document().get("drops")));
-            log(node.node())
-                    .lines()
-                    .filter(line -> line.contains(" i.s."))
-                    .toList()
-                    .reversed()
-                    .stream()
-                    .limit(4)
-                    .forEach(line -> message.append("\n  ").append("%.200s".formatted(line)));
-        }
-        throw new AssertionError(message);
+    }
+
+    /**
+     * Describes the lab for a failure message: the host's load, and each node's status, drop
+     * counters and last log lines.
+     */
+    String diagnostics() {
+        var snapshot = lab.snapshot();
+        var lines = new ArrayList<String>();
+        lines.add(
+                "lab at %s, load average %.1f"
+                        .formatted(
+                                Instant.now(),
+                                ManagementFactory.getOperatingSystemMXBean()
+                                        .getSystemLoadAverage()));
+        lines.add(snapshot.table());
+        snapshot.nodes()
+                .forEach((node, status) -> {
+                    lines.add(
+                            "%s: filter drops %s, kernel drops %s"
+                                    .formatted(
+                                            node,
+                                            status == null ? "unknown" : status.drops(),
+                                            kernelDrops(node)));
+                    var log = log(node).lines().filter(line -> line.contains(" i.s.")).toList();
+                    log.subList(Math.max(0, log.size() - LOG_LINES), log.size())
+                            .forEach(line -> lines.add("  %.240s".formatted(line)));
+                });
+        return String.join("\n", lines);
+    }
+
+    /** Returns the kernel's counters of lost packets that are not zero. */
+    private List<String> kernelDrops(String node) {
+        return lab.netns(node)
+                .run("nstat", "--ignore", "--noupdate")
+                .out()
+                .lines()
+                .filter(line -> line.matches("\\w*(Error|Drop|Discard|NoRoute|Filter).*"))
+                .map(line -> line.replaceFirst(" +(\\d+).*", "=$1"))
+                .toList();
     }
 
     /**
@@ -343,8 +366,23 @@ final class LabUnderTest implements AutoCloseable {
         return String.join("\n", lab.process(node).logTail(Integer.MAX_VALUE));
     }
 
+    /** Returns the number of cleartext packets that have not been excused. */
     long clearTextPackets() {
-        return ClearTextCounters.total(lab.counters().read());
+        return ClearTextCounters.total(lab.counters().read()) - excusedClearTextPackets;
+    }
+
+    /** Excuses the cleartext packets counted so far, which a test has caused on purpose. */
+    void excuseClearText() {
+        excusedClearTextPackets += clearTextPackets();
+    }
+
+    void assertNoClearText() {
+        long packets = clearTextPackets();
+        if (packets != 0) {
+            throw new AssertionError(
+                    "%d new cleartext packets; totals: %s"
+                            .formatted(packets, lab.counters().read()));
+        }
     }
 
     @Override
