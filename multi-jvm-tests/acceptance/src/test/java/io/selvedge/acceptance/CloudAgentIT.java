@@ -16,10 +16,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -98,10 +101,9 @@ class CloudAgentIT {
 
     @Test
     void reportsMissingOverlayDeviceButNotEdgeThatIsSwitchedOff() {
+        assertThat(lab.awaitHealthy(TIMEOUT)).as(fabric::diagnostics).isTrue();
         lab.cut(NetworkPartition.of("cloud1", "edge1"));
-        await().during(Duration.ofSeconds(35))
-                .atMost(TIMEOUT)
-                .until(() -> fabric.status("cloud2").isHealthy());
+        awaitHealthyFor("cloud2", Duration.ofSeconds(35));
         lab.healAll();
         assertThat(lab.awaitHealthy(TIMEOUT)).as("%s", lab.unhealthyNodes()).isTrue();
 
@@ -115,10 +117,29 @@ class CloudAgentIT {
         if (calico) {
             awaitFault("cloud1", "cloud-cni", "tunnel address");
         }
-        await("the edge still reaches the connector's pods")
-                .during(Duration.ofSeconds(20))
-                .atMost(TIMEOUT)
-                .until(() -> fabric.status("edge1").isHealthy());
+        // The edge still reaches the connector's pods.
+        awaitHealthyFor("edge1", Duration.ofSeconds(20));
+    }
+
+    /** Waits until the node has been healthy without interruption for the given time. */
+    private void awaitHealthyFor(String node, Duration time) {
+        var lastSeen = new ConcurrentHashMap<String, Instant>();
+        try {
+            await().during(time)
+                    .atMost(TIMEOUT)
+                    .until(() -> {
+                        var status = fabric.status(node);
+                        if (!status.isHealthy()) {
+                            lastSeen.put(status.describeHealth(), Instant.now());
+                        }
+                        return status.isHealthy();
+                    });
+        } catch (ConditionTimeoutException timeout) {
+            throw new AssertionError(
+                    "%s was not healthy for %s; its problems and when they were last seen: %s\n%s"
+                            .formatted(node, time, lastSeen, fabric.diagnostics()),
+                    timeout);
+        }
     }
 
     /** Flannel accepts its whole network in the chain, so only a rule can block its traffic. */

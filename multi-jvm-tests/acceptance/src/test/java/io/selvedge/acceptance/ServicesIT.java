@@ -333,7 +333,7 @@ class ServicesIT {
                 Thread.ofPlatform()
                         .start(() -> {
                             while (!done.get()) {
-                                responders.add(call.once());
+                                responders.add(call.onceOrReason());
                             }
                         });
         try {
@@ -352,7 +352,7 @@ class ServicesIT {
             done.set(true);
             caller.join();
         }
-        assertThat(responders).containsExactly("edge2-a");
+        assertThat(responders).as(fabric::diagnostics).containsExactly("edge2-a");
     }
 
     private static ServiceConnectionTester call(String from, String address) {
