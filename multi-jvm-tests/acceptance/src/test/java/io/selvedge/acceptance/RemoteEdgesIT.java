@@ -103,6 +103,7 @@ class RemoteEdgesIT {
     /** Leaves only the Community of the two edges, so that the tunnel depends on no other one. */
     @BeforeAll
     static void up() {
+        FIXTURE.discardAfterClass();
         lab = FIXTURE.get().lab();
         assertThat(lab.cluster(HOST).requireStatus(EDGE).fabricAddress())
                 .isEqualTo(lab.cluster(MEMBER).requireStatus(EDGE).fabricAddress());
