@@ -87,8 +87,10 @@ final class TestJvm implements AutoCloseable {
                 listener.accept(event);
             }
         }
-        var message = "no test finished for %d s; the log ends with a thread dump";
-        return fail(job, message.formatted(timeout.toSeconds()), listener);
+        var message =
+                "no test finished for %d s; the log ends with a thread dump"
+                        .formatted(timeout.toSeconds());
+        return fail(job, message, listener);
     }
 
     private boolean fail(TestJob job, String reason, Consumer<TestEvent> listener) {
