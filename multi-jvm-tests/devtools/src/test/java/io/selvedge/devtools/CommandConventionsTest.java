@@ -44,7 +44,8 @@ class CommandConventionsTest {
                     "-w", "--watch");
 
     private static List<CommandSpec> commands() {
-        var developerCommands = "lab demo build test simulate bench fuzz mutations package release";
+        var developerCommands =
+                "lab demo build check test simulate bench fuzz mutations package release";
         return Stream.of(Selvedge.commandLine(), NodeMain.commandLine(LazySubcommands.NONE))
                 .flatMap(root -> root.getSubcommands().values().stream())
                 .filter(line ->
