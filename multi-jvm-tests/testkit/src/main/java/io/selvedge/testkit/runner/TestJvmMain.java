@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.platform.engine.FilterResult;
 import org.junit.platform.engine.TestExecutionResult;
-import org.junit.platform.engine.TestSource;
+import org.junit.platform.engine.TestDescriptor;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.engine.support.descriptor.ClassSource;
 import org.junit.platform.engine.support.descriptor.MethodSource;
@@ -73,7 +73,7 @@ final class TestJvmMain implements TestExecutionListener {
                 request.selectors(DiscoverySelectors.selectClass(selector.replaceFirst("#.*", "")));
             }
             PostDiscoveryFilter methods =
-                    test -> FilterResult.includedIf(isSelected(test.getSource(), selectors));
+                    test -> FilterResult.includedIf(isSelected(test, selectors));
             var launcher = LauncherFactory.create();
             var plan = launcher.discover(request.filters(methods).build());
             launcher.execute(plan, new TestJvmMain(plan, firstClass));
@@ -85,12 +85,16 @@ final class TestJvmMain implements TestExecutionListener {
         send(new TestEvent(Kind.JOB_FINISHED, firstClass, "", ""));
     }
 
-    private static boolean isSelected(Optional<TestSource> source, List<String> selectors) {
-        if (!(source.orElse(null) instanceof MethodSource method)) {
+    private static boolean isSelected(TestDescriptor test, List<String> selectors) {
+        if (!(test.getSource().orElse(null) instanceof MethodSource method)) {
             return true;
         }
-        var type = method.getClassName().replaceFirst("\\$.*", "");
-        return selectors.contains(type) || selectors.contains(type + "#" + method.getMethodName());
+        // The ancestors include the selected class, even if the test is nested or inherited.
+        return test.getAncestors().stream()
+                .flatMap(ancestor -> ancestor.getSource().stream())
+                .anyMatch(source -> source instanceof ClassSource type
+                        && (selectors.contains(type.getClassName())
+                                || selectors.contains(type.getClassName() + "#" + method.getMethodName())));
     }
 
     @Override
