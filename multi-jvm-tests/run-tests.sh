@@ -64,28 +64,28 @@ if is_in lab "${groups[@]}" || is_in kubernetes "${groups[@]}"; then # The defau
   packages+=(unbound prometheus ipset tayga "${kubelet_packages[@]}") archives=(cli node cloud questions)
 fi
 ! is_in lab "${groups[@]}" || packages+=(chromium chromium-driver fonts-inter) # for ConsoleIT
-! is_in kubernetes "${groups[@]}" || programs=(coredns kubelet kube-proxy helm3 helm4)
+[[ ,${only:-${full:+kubernetes}}, != *,kubernetes,* ]] || programs=(coredns kubelet kube-proxy helm3 helm4) # Single classes fetch their own.
 install_packages
+
+staged='' # The tests of two modules start nodes from target/dist.
+[[ ! ${modules[*]} =~ multi-jvm-tests/(acceptance|kubernetes) ]] || staged=yes modules+=(multi-jvm-tests/devtools)
 
 fetch_kubernetes() {
   ! { is_in apiserver "${groups[@]}" || is_in kubernetes "${groups[@]}"; } || multi-jvm-tests/kubernetes/binaries "${programs[@]}" >/dev/null
 }
 build_tests() {
-  local staged='' built=("${modules[@]}")
-  # The tests of these two modules start nodes from target/dist.
-  ! { is_in multi-jvm-tests/acceptance "${modules[@]}" || is_in multi-jvm-tests/kubernetes "${modules[@]}"; } ||
-    staged=yes built+=(multi-jvm-tests/devtools)
-  flock 9 && touch target/started &&
-    maven build.log compiling -Dquick -DskipTests --fail-at-end -am -pl "$(IFS=, && echo "${built[*]}")" package || return
-  [ -z "$staged" ] || { stage; archive "${archives[@]}"; }
+  maven build.log compiling -Dquick -DskipTests --fail-at-end -am -pl "$(IFS=, && echo "${modules[*]}")" package
 }
 
 if [ -n "$full" ]; then level=full; else level=default; fi
 progress "running ${only:-the $level level} with seed $seed"
 # The pipeline passes no data. It runs both jobs at the same time, so that Ctrl-C stops both.
 codes=(0 0) code=0
-fetch_kubernetes | (build_tests) 9>target/lock || codes=("${PIPESTATUS[@]}")
+exec 9>target/lock; flock 9; touch target/started
+fetch_kubernetes 9>&- | build_tests || codes=("${PIPESTATUS[@]}")
 [ "${codes[1]}" = 0 ] || { log "the build failed, so no test ran; Maven's full output is in target/build.log"; exit 1; }
+[ -z "$staged" ] || { stage; archive "${archives[@]}"; }
+exec 9>&-
 if [ "${codes[0]}" != 0 ]; then
   ! is_in kubernetes "${groups[@]}" || die "the kubernetes group cannot run without the binaries"
   # The apiserver group is skipped. In CI that is a failure, unless this host cannot install the binaries.

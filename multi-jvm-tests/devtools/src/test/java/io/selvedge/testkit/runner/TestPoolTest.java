@@ -90,15 +90,17 @@ class TestPoolTest {
     }
 
     @Test
-    void summaryOfSeveralLongFailuresFitsOneScreen() {
+    void summaryOfManyLongFailuresFitsOneScreen() {
+        var message = "first\n" + "line\n".repeat(999) + "last";
         for (int i = 0; i < 500; i++) {
-            var event = new TestEvent(TestEvent.Kind.FAILED, "C" + i % 4, "t", "line\n".repeat(99));
-            report.add(event, Duration.ZERO);
+            var line = new TestEvent(TestEvent.Kind.FAILED, "C" + i % 50, "t", message).encode();
+            report.add(TestEvent.decode(line).orElseThrow(), Duration.ZERO);
         }
 
         assertThat(report.summary("replay", Duration.ZERO))
-                .contains("FAILED C3#t and 124 more")
-                .hasSizeLessThan(40);
+                .contains(
+                        "FAILED C3#t and 9 more", "    first", "    last", "FAILED 45 more classes")
+                .hasSizeLessThanOrEqualTo(40);
     }
 
     private void add(String name, String body) throws IOException {

@@ -28,7 +28,13 @@ record TestEvent(Kind kind, String testClass, String test, String detail) {
     }
 
     String encode() {
-        var text = detail.substring(0, Math.min(detail.length(), MAX_DETAIL_LENGTH));
+        int half = MAX_DETAIL_LENGTH / 2;
+        var text =
+                detail.length() <= MAX_DETAIL_LENGTH
+                        ? detail
+                        : detail.substring(0, half)
+                                + " ... "
+                                + detail.substring(detail.length() - half);
         return MARKER
                 + String.join("\t", kind.name(), testClass, test, text).replaceAll("\\R", "\1");
     }

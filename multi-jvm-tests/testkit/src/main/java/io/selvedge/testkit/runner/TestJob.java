@@ -49,7 +49,10 @@ record TestJob(
                             annotations(text, "Tag"),
                             annotations(text, "ResourceLock"),
                             durations.getOrDefault(simpleName(selector), 1));
-            var key = annotations(text, "SharesFixture").stream().findAny().orElse(selector);
+            var key =
+                    annotations(text, "SharesFixture").stream()
+                            .findAny()
+                            .orElse(simpleName(selector));
             jobs.merge(parts[0] + " " + key, job, TestJob::plus);
         }
         return List.copyOf(jobs.values());

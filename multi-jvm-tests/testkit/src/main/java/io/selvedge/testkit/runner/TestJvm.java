@@ -22,7 +22,7 @@ final class TestJvm implements AutoCloseable {
     /** A string, because the runner does not have JUnit on its class path. */
     private static final String MAIN_CLASS = "io.selvedge.testkit.runner.TestJvmMain";
 
-    private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration EXIT_TIMEOUT = Duration.ofMinutes(1);
 
     private final Path module;
     private final Path logs;
@@ -43,7 +43,7 @@ final class TestJvm implements AutoCloseable {
         var build = module.toAbsolutePath().resolve("target/quick/target");
         var libraries = Files.readString(build.resolve("test.classpath")).strip();
         // Ctrl-C does not reach a new session. The JVM notices the end of its input instead, and
-        // kills the nodes that it has started.
+        // removes the lab that it has started.
         var command =
                 new ArrayList<>(List.of("setsid", System.getProperty("java.home") + "/bin/java"));
         command.addAll(options);
@@ -88,7 +88,7 @@ final class TestJvm implements AutoCloseable {
             }
         }
         var message =
-                "no test finished for %d s; the log ends with a thread dump"
+                "no test finished for %d s; the log has a thread dump"
                         .formatted(timeout.toSeconds());
         return fail(job, message, listener);
     }

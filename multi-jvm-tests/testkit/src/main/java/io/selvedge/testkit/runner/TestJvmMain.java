@@ -11,14 +11,15 @@ import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
-import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.platform.engine.CancellationToken;
 import org.junit.platform.engine.FilterResult;
-import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.TestDescriptor;
+import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.engine.support.descriptor.ClassSource;
 import org.junit.platform.engine.support.descriptor.MethodSource;
@@ -27,6 +28,7 @@ import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.TestPlan;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherExecutionRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
 /**
@@ -35,6 +37,8 @@ import org.junit.platform.launcher.core.LauncherFactory;
  */
 final class TestJvmMain implements TestExecutionListener {
     private static final FileOutputStream EVENTS = new FileOutputStream(FileDescriptor.out);
+    private static final CancellationToken CANCELLATION = CancellationToken.create();
+    private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(50);
     private static volatile boolean busy;
 
     private final TestPlan plan;
@@ -45,24 +49,32 @@ final class TestJvmMain implements TestExecutionListener {
         this.firstClass = firstClass;
     }
 
-    public static void main(String[] args) throws IOException {
+    public static void main(String[] args) throws IOException, InterruptedException {
         var input = new BufferedReader(new InputStreamReader(System.in, UTF_8));
         System.setIn(InputStream.nullInputStream());
+        Thread test = null;
         for (String line; (line = input.readLine()) != null; ) {
             var selectors = List.of(line.split(" "));
             busy = true;
-            Thread.ofPlatform().name("test").start(() -> run(selectors));
+            test = Thread.ofPlatform().name("test").start(() -> run(selectors));
         }
-        if (busy) { // The runner was interrupted, or has given up on a test that hangs.
-            var children = ProcessHandle.current().descendants().toList();
-            Thread.getAllStackTraces()
-                    .forEach((thread, stack) -> {
-                        System.out.println(thread);
-                        Stream.of(stack).forEach(frame -> System.out.println("\tat " + frame));
-                    });
-            children.forEach(ProcessHandle::destroyForcibly);
+        if (test != null && busy) { // The runner was interrupted, or a test hangs.
+            cancel(test);
         }
         System.exit(0);
+    }
+
+    /** Interrupts the current test, and lets its class remove its lab. */
+    private static void cancel(Thread test) throws InterruptedException {
+        Thread.getAllStackTraces()
+                .forEach((thread, stack) -> {
+                    System.out.println(thread);
+                    Stream.of(stack).forEach(frame -> System.out.println("\tat " + frame));
+                });
+        CANCELLATION.cancel();
+        test.interrupt();
+        test.join(CLEANUP_TIMEOUT);
+        ProcessHandle.current().descendants().toList().forEach(ProcessHandle::destroyForcibly);
     }
 
     private static void run(List<String> selectors) {
@@ -76,7 +88,11 @@ final class TestJvmMain implements TestExecutionListener {
                     test -> FilterResult.includedIf(isSelected(test, selectors));
             var launcher = LauncherFactory.create();
             var plan = launcher.discover(request.filters(methods).build());
-            launcher.execute(plan, new TestJvmMain(plan, firstClass));
+            launcher.execute(
+                    LauncherExecutionRequestBuilder.request(plan)
+                            .listeners(new TestJvmMain(plan, firstClass))
+                            .cancellationToken(CANCELLATION)
+                            .build());
         } catch (RuntimeException | Error failed) {
             failed.printStackTrace(System.out);
             send(new TestEvent(Kind.FAILED, firstClass, "", describe(failed)));
@@ -92,9 +108,13 @@ final class TestJvmMain implements TestExecutionListener {
         // The ancestors include the selected class, even if the test is nested or inherited.
         return test.getAncestors().stream()
                 .flatMap(ancestor -> ancestor.getSource().stream())
-                .anyMatch(source -> source instanceof ClassSource type
-                        && (selectors.contains(type.getClassName())
-                                || selectors.contains(type.getClassName() + "#" + method.getMethodName())));
+                .anyMatch(source ->
+                        source instanceof ClassSource type
+                                && (selectors.contains(type.getClassName())
+                                        || selectors.contains(
+                                                type.getClassName()
+                                                        + "#"
+                                                        + method.getMethodName())));
     }
 
     @Override
@@ -156,7 +176,7 @@ final class TestJvmMain implements TestExecutionListener {
                 EVENTS.write((event.encode() + "\n").getBytes(UTF_8));
             }
         } catch (IOException runnerExited) {
-            throw new UncheckedIOException(runnerExited);
+            // The main thread is about to cancel the job.
         }
     }
 

@@ -16,7 +16,8 @@ import java.util.TreeSet;
 
 /** Collects the events of a run, and formats its progress and its summary. Thread-safe. */
 final class TestReport {
-    private static final int MESSAGE_LINES = 24;
+    private static final int MESSAGE_LINES = 25;
+    private static final int DETAILED_FAILURES = 5;
     private static final int MAX_LINE_LENGTH = 200;
     private static final int SLOWEST_CLASSES = 5;
 
@@ -57,7 +58,10 @@ final class TestReport {
     }
 
     synchronized String progress() {
-        var failing = failures.isEmpty() ? "" : " (" + String.join(", ", failures.keySet()) + ")";
+        var failing =
+                failures.isEmpty()
+                        ? ""
+                        : " (" + shorten(String.join(", ", failures.keySet()), 60) + ")";
         var running = started.isEmpty() ? "" : "; running " + String.join(", ", started.keySet());
         return "%d passed, %d failed%s%s".formatted(passed, failed, failing, running);
     }
@@ -77,22 +81,26 @@ final class TestReport {
      */
     synchronized List<String> summary(String replay, Duration elapsed) {
         var lines = new ArrayList<String>();
-        failures.forEach((name, events) -> {
+        var names = List.copyOf(failures.keySet());
+        int detailed = Math.min(names.size(), DETAILED_FAILURES);
+        for (var events : failures.values().stream().limit(detailed).toList()) {
+            var first = events.getFirst();
             var more = events.size() == 1 ? "" : " and %d more".formatted(events.size() - 1);
-            lines.add("FAILED " + events.getFirst().name() + more);
-            events.getFirst()
-                    .detail()
-                    .lines()
-                    .filter(line -> !line.isBlank())
-                    .limit(Math.clamp(MESSAGE_LINES / failures.size(), 2, 12))
+            lines.add("FAILED " + first.name() + more);
+            excerpt(first.detail(), Math.min(12, MESSAGE_LINES / detailed))
                     .forEach(line -> lines.add("    " + shorten(line, MAX_LINE_LENGTH)));
-            lines.add("  Replay: %s %s".formatted(replay, name));
-        });
+            lines.add("  Replay: %s %s".formatted(replay, first.testClass()));
+        }
+        if (detailed < names.size()) {
+            var others = names.subList(detailed, names.size());
+            lines.add("FAILED %d more classes".formatted(others.size()));
+            lines.add("  Replay: %s %s".formatted(replay, String.join(",", others)));
+        }
         if (!failures.isEmpty()) {
             lines.add("The output and the stack traces of each class are in target/test-logs.");
         }
-        skippedByReason.forEach((reason, names) ->
-                lines.add("Skipped %s: %s".formatted(String.join(", ", names), reason)));
+        skippedByReason.forEach((reason, classes) ->
+                lines.add("Skipped %s: %s".formatted(String.join(", ", classes), reason)));
         if (durations.size() > 1) {
             lines.add(
                     durations.entrySet().stream()
@@ -114,6 +122,16 @@ final class TestReport {
                                         elapsed.toMinutes(),
                                         elapsed.toSecondsPart()));
         lines.add("%d passed, %d failed, %d skipped".formatted(passed, failed, skipped));
+        return lines;
+    }
+
+    /** Returns the first and the last lines. AssertJ states the difference at the end. */
+    private static List<String> excerpt(String message, int length) {
+        var lines = new ArrayList<>(message.lines().filter(line -> !line.isBlank()).toList());
+        if (lines.size() > length) {
+            lines.subList(length / 2, lines.size() - (length - 1) / 2).clear();
+            lines.add(length / 2, "...");
+        }
         return lines;
     }
 
