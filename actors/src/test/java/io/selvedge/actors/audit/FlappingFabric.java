@@ -54,6 +54,14 @@ final class FlappingFabric implements AutoCloseable {
     /** The most days whose reports are sent in one message. */
     static final int BATCH_DAYS = 25;
 
+    /** The reader waits for ten queries at each gap in the journal, and pruning leaves gaps. */
+    private static final String SETTINGS =
+            """
+            akka { actor.provider = local, loglevel = ERROR }
+            jdbc-read-journal.refresh-interval = 100ms
+            jdbc-read-journal.journal-sequence-retrieval.query-delay = 100ms
+            """;
+
     private final JournalSettings settings;
     private final Journal journal;
     private final LocalEntityClient entities;
@@ -70,8 +78,7 @@ final class FlappingFabric implements AutoCloseable {
                         journal, new EntityFactory("beijing", FabricFixture.signer()));
         kit =
                 ActorTestKit.create(
-                        ConfigFactory.parseString(
-                                        "akka.actor.provider = local, akka.loglevel = ERROR")
+                        ConfigFactory.parseString(SETTINGS)
                                 .withFallback(journal.settings())
                                 .withFallback(JournalJacksonModule.settings())
                                 .withFallback(ConfigFactory.load())
