@@ -6,6 +6,7 @@ import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.postgres.PostgresExtension;
 import io.selvedge.postgres.TestDatabase;
+import io.selvedge.testkit.SharesFixture;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("postgres")
+@SharesFixture("postgres")
 class PostgresAuditProjectionsTest extends AuditProjectionsContract {
     @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 

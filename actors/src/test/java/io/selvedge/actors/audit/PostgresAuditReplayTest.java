@@ -5,12 +5,14 @@ package io.selvedge.actors.audit;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.postgres.PostgresExtension;
+import io.selvedge.testkit.SharesFixture;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("postgres")
+@SharesFixture("postgres")
 class PostgresAuditReplayTest extends AuditReplayContract {
     @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 

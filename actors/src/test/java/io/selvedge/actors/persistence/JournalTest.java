@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.postgres.PostgresExtension;
 import io.selvedge.postgres.TestDatabase;
+import io.selvedge.testkit.SharesFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests which nodes may open a journal, and the error messages when opening is rejected. */
 @Tag("postgres")
+@SharesFixture("postgres")
 class JournalTest {
     private static final Set<String> THREE_NODES = Set.of("c1", "c2", "c3");
 

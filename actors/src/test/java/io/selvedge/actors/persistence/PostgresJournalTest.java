@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.postgres.PostgresExtension;
 import io.selvedge.postgres.TestDatabase;
+import io.selvedge.testkit.SharesFixture;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("postgres")
+@SharesFixture("postgres")
 class PostgresJournalTest extends JournalContract {
     @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 

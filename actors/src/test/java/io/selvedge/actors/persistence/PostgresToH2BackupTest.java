@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.postgres.PostgresExtension;
+import io.selvedge.testkit.SharesFixture;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("postgres")
+@SharesFixture("postgres")
 class PostgresToH2BackupTest extends BackupContract {
     @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 

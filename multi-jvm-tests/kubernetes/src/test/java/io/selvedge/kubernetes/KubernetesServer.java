@@ -13,8 +13,9 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.opentest4j.TestAbortedException;
 
 /**
- * A JUnit extension that shares one {@link ControlPlane} among all tests of a JVM and stops it
- * after the last test. After a failed test, the control plane is replaced with a new one.
+ * A JUnit extension that shares one {@link ControlPlane} among the tests of a class, or of all
+ * classes with the same {@code SharesFixture} name, and stops it after the last test. After a
+ * failed test, the control plane is replaced with a new one.
  *
  * <p>Usage: {@code @RegisterExtension static final KubernetesServer KUBERNETES = new
  * KubernetesServer();}

@@ -14,6 +14,7 @@ import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.kube.status.FastForwardClock;
 import io.selvedge.kube.status.KubeStatusWriter;
+import io.selvedge.testkit.SharesFixture;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  * a real API server.
  */
 @Tag("apiserver")
+@SharesFixture("control-plane")
 class KubernetesStatusIT {
     @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
 

@@ -9,9 +9,10 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * A JUnit extension that shares one {@link TestPostgresServer} server among all tests in a JVM and
- * stops it after the last test. Register it in a static field: {@code @RegisterExtension static
- * final PostgresExtension POSTGRES = new PostgresExtension();}
+ * A JUnit extension that shares one {@link TestPostgresServer} server among the tests of a class,
+ * or of all classes with the same {@code SharesFixture} name, and stops it after the last test.
+ * Register it in a static field: {@code @RegisterExtension static final PostgresExtension POSTGRES
+ * = new PostgresExtension();}
  */
 public final class PostgresExtension implements BeforeAllCallback {
     private static final ExtensionContext.Namespace NAMESPACE =

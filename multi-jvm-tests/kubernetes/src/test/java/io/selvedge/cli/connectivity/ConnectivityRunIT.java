@@ -12,6 +12,7 @@ import io.selvedge.cli.connectivity.ConnectivityFacts.Host;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kubernetes.KubernetesServer;
+import io.selvedge.testkit.SharesFixture;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * writes the status of the pods.
  */
 @Tag("apiserver")
+@SharesFixture("control-plane")
 class ConnectivityRunIT {
     @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
 
