@@ -14,7 +14,9 @@ import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -35,6 +37,9 @@ class CommandsTest {
     }
 
     private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
+
+    /** The command trees by their top-level command. Building one costs more than using it. */
+    private static final Map<String, CommandLine> TREES = new HashMap<>();
 
     /**
      * Returns the names of all commands, both of the full CLI and of the CLI installed on nodes.
@@ -63,8 +68,7 @@ class CommandsTest {
         assertThat(examples).as(name).isNotEmpty();
         for (var example : examples) {
             assertThat(example).startsWith(name);
-            assertThatCode(() ->
-                            Selvedge.commandLine(arguments(example)).parseArgs(arguments(example)))
+            assertThatCode(() -> tree(example).parseArgs(arguments(example)))
                     .as(example)
                     .doesNotThrowAnyException();
         }
@@ -142,8 +146,14 @@ class CommandsTest {
                                 .containsOnlyKeys(name));
     }
 
+    private static CommandLine tree(String line) {
+        var words = arguments(line);
+        return TREES.computeIfAbsent(
+                words.length == 0 ? "" : words[0], _ -> Selvedge.commandLine(words));
+    }
+
     private static CommandSpec spec(String name) {
-        var line = Selvedge.commandLine(arguments(name));
+        var line = tree(name);
         for (var word : arguments(name)) {
             line = Objects.requireNonNull(line.getSubcommands().get(word));
         }
@@ -173,7 +183,7 @@ class CommandsTest {
     private static String run(String line) {
         var out = new StringWriter();
         int code =
-                Selvedge.commandLine(arguments(line))
+                tree(line)
                         .setOut(new PrintWriter(out))
                         .setErr(new PrintWriter(out))
                         .execute(arguments(line));
