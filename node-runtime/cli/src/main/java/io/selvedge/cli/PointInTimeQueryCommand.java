@@ -12,12 +12,12 @@ import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WatchOption;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -31,10 +31,13 @@ import picocli.CommandLine.Spec;
  */
 abstract class PointInTimeQueryCommand implements Callable<Integer> {
     /** The longest time to wait for an authority that has just started. */
-    private static final int STARTUP_WAIT_SECONDS = 5;
+    static final Duration STARTUP_WAIT = Duration.ofSeconds(5);
+
+    private static final int STARTUP_RETRIES = 10;
 
     private final String path;
     private final String requiredField;
+    private final Duration startupWait;
 
     @SuppressWarnings("NullAway.Init") // creating a default instance would initialize picocli
     @Spec
@@ -60,9 +63,10 @@ abstract class PointInTimeQueryCommand implements Callable<Integer> {
      * @param requiredField the response field that is non-empty for every fabric; while it is
      *     empty, the authority is still starting
      */
-    PointInTimeQueryCommand(String path, String requiredField) {
+    PointInTimeQueryCommand(String path, String requiredField, Duration startupWait) {
         this.path = path;
         this.requiredField = requiredField;
+        this.startupWait = startupWait;
     }
 
     /** Returns the API for querying live node health, or empty if a past time is shown. */
@@ -132,8 +136,8 @@ abstract class PointInTimeQueryCommand implements Callable<Integer> {
         Map<String, String> query =
                 at == null ? Map.of() : Map.of("at", TimeParser.fromNow().parse(at).toString());
         var answer = new JsonFieldReader(authority.get(path, query));
-        for (int i = 0; i < STARTUP_WAIT_SECONDS * 2 && isStillLoading(answer); i++) {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(500));
+        for (int i = 0; i < STARTUP_RETRIES && isStillLoading(answer); i++) {
+            LockSupport.parkNanos(startupWait.toNanos() / STARTUP_RETRIES);
             answer = new JsonFieldReader(authority.get(path, query));
         }
         if (isStillLoading(answer)) {

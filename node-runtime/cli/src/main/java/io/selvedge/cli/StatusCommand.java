@@ -16,6 +16,7 @@ import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WaitNotice;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -63,7 +64,11 @@ final class StatusCommand extends PointInTimeQueryCommand {
     private CompletableFuture<JsonFieldReader> runningChecks = new CompletableFuture<>();
 
     StatusCommand() {
-        super("/v1/status", "nodes");
+        this(STARTUP_WAIT);
+    }
+
+    StatusCommand(Duration startupWait) {
+        super("/v1/status", "nodes", startupWait);
     }
 
     @Override

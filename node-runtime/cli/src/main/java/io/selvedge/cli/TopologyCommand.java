@@ -7,6 +7,7 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.TextTable;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +34,11 @@ final class TopologyCommand extends PointInTimeQueryCommand {
     private boolean dot;
 
     TopologyCommand() {
-        super("/v1/topology", "sites");
+        this(STARTUP_WAIT);
+    }
+
+    TopologyCommand(Duration startupWait) {
+        super("/v1/topology", "sites", startupWait);
     }
 
     @Override

@@ -10,6 +10,8 @@ import io.selvedge.actors.audit.MemoryAuditTrail;
 import io.selvedge.api.AuditApi;
 import io.selvedge.api.LiveFabricStatus;
 import io.selvedge.api.SampleAuditHistory;
+import io.selvedge.cli.node.LazySubcommands;
+import io.selvedge.cli.node.NodeMain;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
@@ -24,10 +26,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
 
 /** Tests the commands that query the authority through the socket of a cloud node. */
 class AuthorityCommandsTest {
@@ -35,6 +39,7 @@ class AuthorityCommandsTest {
     private final SampleAuditHistory history = new SampleAuditHistory();
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
+    private Function<String[], CommandLine> commandLine = Selvedge::commandLine;
     private LineServer socket;
 
     @BeforeEach
@@ -179,7 +184,15 @@ class AuthorityCommandsTest {
                         () -> new LiveFabricStatus(Map.of(), List.of(), null),
                         SampleAuditHistory::diagnosticsReply);
         open(api);
-        for (var command : List.of("status", "topology")) {
+        var wait = Duration.ofMillis(10);
+        var commands =
+                Map.of("status", new StatusCommand(wait), "topology", new TopologyCommand(wait));
+        var subcommands =
+                new LazySubcommands(
+                        List.copyOf(commands.keySet()),
+                        name -> Objects.requireNonNull(commands.get(name)));
+        commandLine = args -> NodeMain.commandLine(subcommands, args);
+        for (var command : commands.keySet()) {
             err.getBuffer().setLength(0);
             assertThat(run(command)).isEqualTo(ExitCode.UNREACHABLE.code());
             assertThat(err.toString()).contains("try again shortly", "selvedge doctor");
@@ -325,7 +338,8 @@ class AuthorityCommandsTest {
     }
 
     private int execute(String... args) {
-        return Selvedge.commandLine(args)
+        return commandLine
+                .apply(args)
                 .setOut(new PrintWriter(out))
                 .setErr(new PrintWriter(err))
                 .execute(args);
