@@ -18,6 +18,7 @@ import io.selvedge.membership.ClusterTimings;
 import io.selvedge.membership.RemoteQueryService;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
+import io.selvedge.model.Backoff;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordVersion;
@@ -65,6 +66,13 @@ class CloudAuthorityTest {
     private static final IpAddress ADDRESS = IpAddress.parse("127.0.81.1");
     private static final IpAddress EDGE = IpAddress.parse("127.0.81.2");
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
+
+    /** Polls and restarts quickly. An edge never rejoins a restarted cloud node during a test. */
+    private static final ClusterTimings TIMINGS =
+            new ClusterTimings(
+                    Duration.ofMillis(200),
+                    Backoff.between(Duration.ofMillis(200), Duration.ofSeconds(2)),
+                    Duration.ofHours(1));
 
     private final SecureRandom random = new SecureRandom();
     private final CertificateAuthority issuer =
@@ -325,7 +333,7 @@ class CloudAuthorityTest {
         return AkkaClusterManager.start(
                 new ClusterSettings(
                         address, clusterPort, dataCenter, new TreeSet<>(List.of(role)), own),
-                ClusterTimings.defaults(),
+                TIMINGS,
                 () -> true,
                 component);
     }
