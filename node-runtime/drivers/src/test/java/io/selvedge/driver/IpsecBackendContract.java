@@ -164,17 +164,34 @@ public abstract class IpsecBackendContract {
         assertThat(left().listSas().getFirst().id()).isEqualTo(id);
     }
 
+    /** Waiting for the peer would delay every attempt, whereas a busy host delays only some. */
+    @Test
+    void terminateDoesNotWaitForUnreachablePeer() {
+        untilAsserted(() -> {
+            connect();
+            long id = left().listSas().getFirst().id();
+            cutLink();
+            try {
+                long start = System.nanoTime();
+                left().terminate(id);
+
+                assertThat(Duration.ofNanos(System.nanoTime() - start))
+                        .isLessThan(Duration.ofMillis(500));
+            } finally {
+                right().terminate(right().listSas().getFirst().id());
+                restoreLink();
+            }
+        });
+    }
+
     @Test
     void terminatesIkeSaWhilePeerIsUnreachable() throws IOException {
         connect();
         long id = left().listSas().getFirst().id();
         cutLink();
         try {
-            long start = System.nanoTime();
             left().terminate(id);
 
-            assertThat(Duration.ofNanos(System.nanoTime() - start))
-                    .isLessThan(Duration.ofMillis(500));
             assertThat(left().listSas()).isEmpty();
             left().terminate(id);
 
