@@ -109,9 +109,9 @@ class FilterNetnsIT {
         assertThat(dropped("pair_dropped")).isZero();
 
         var observedBefore = driver().observe();
-        assertThat(pings(pod, "10.244.3.10")).isFalse();
-        assertThat(pings(peer, "-I 10.244.3.10 10.244.1.10")).isFalse();
-        assertThat(pings(pod, "fd44:0:0:3::10")).isFalse();
+        assertNoReply(pod, "10.244.3.10");
+        assertNoReply(peer, "-I 10.244.3.10 10.244.1.10");
+        assertNoReply(pod, "fd44:0:0:3::10");
         assertThat(driver().observe()).as("observed state is unchanged").isEqualTo(observedBefore);
         assertThat(dropped("pair_dropped")).isEqualTo(3);
         assertThat(driver().deniedPairs())
@@ -126,13 +126,13 @@ class FilterNetnsIT {
 
     @Test
     void keepsCountersWhenFilterIsRebuilt() throws IOException {
-        assertThat(pings(pod, "10.244.3.10")).isFalse();
-        assertThat(pings(pod, "fd44:0:0:3::10")).isFalse();
+        assertNoReply(pod, "10.244.3.10");
+        assertNoReply(pod, "fd44:0:0:3::10");
         var counted = driver().deniedPairs();
         node.exec("nft flush chain inet selvedge judge");
         applyPlan(defaultResources());
         assertThat(driver().deniedPairs()).hasSize(2).isEqualTo(counted);
-        assertThat(pings(pod, "10.244.3.10")).isFalse();
+        assertNoReply(pod, "10.244.3.10");
         assertThat(driver().deniedPairs())
                 .containsEntry(
                         deniedPair("10.244.1.0/24", "10.244.3.0/24"), new NftCounter(2, 168));
@@ -147,7 +147,7 @@ class FilterNetnsIT {
                         .mapToObj(i -> "10.%d.0.0 . 10.244.%d.0".formatted(i / 256, i % 256))
                         .collect(Collectors.joining(", "));
         node.exec("nft -f -", "add element inet selvedge denied4 { %s }\n".formatted(tried));
-        assertThat(pings(pod, "10.244.3.10")).isFalse();
+        assertNoReply(pod, "10.244.3.10");
         assertThat(dropped("pair_dropped")).isEqualTo(1);
         assertThat(driver().deniedPairs()).isEmpty();
     }
@@ -163,7 +163,7 @@ class FilterNetnsIT {
         var withoutPair = defaultResources();
         withoutPair.removeAll(List.of(OUTBOUND_PAIR, INBOUND_PAIR));
         applyPlan(withoutPair);
-        assertThat(pings(pod, "-e 77 10.244.2.10")).isFalse();
+        assertNoReply(pod, "-e 77 10.244.2.10");
         applyPlan(defaultResources());
         assertThat(pings(pod, "-e 77 10.244.2.10")).isTrue();
     }
@@ -173,7 +173,7 @@ class FilterNetnsIT {
         assertThat(pings(pod, "10.244.1.1")).isTrue();
         assertThat(pings(node, "10.244.1.10")).isTrue();
         assertThat(pings(pod, "fd44:0:0:1::1")).isTrue();
-        assertThat(pings(pod, "100.71.0.11")).isFalse();
+        assertNoReply(pod, "100.71.0.11");
         assertThat(dropped("pair_dropped")).isEqualTo(1);
     }
 
@@ -341,8 +341,8 @@ class FilterNetnsIT {
 
     @Test
     void dropsCleartextPodTrafficFromUnderlay() throws IOException {
-        assertThat(pings(underlay, "-I 10.244.2.77 10.244.1.10")).isFalse();
-        assertThat(pings(underlay, "-I 192.0.2.2 10.244.1.10")).isFalse();
+        assertNoReply(underlay, "-I 10.244.2.77 10.244.1.10");
+        assertNoReply(underlay, "-I 192.0.2.2 10.244.1.10");
         assertThat(dropped("spoof_dropped")).isEqualTo(2);
         assertThat(pings(underlay, "-I 192.0.2.2 192.0.2.1")).isTrue();
     }
@@ -350,9 +350,9 @@ class FilterNetnsIT {
     @Test
     void dropsSpoofedSourceAddresses() throws IOException {
         pod.exec("ip address add 100.71.0.99/32 dev eth0");
-        assertThat(pings(pod, "-I 100.71.0.99 100.71.0.12")).isFalse();
+        assertNoReply(pod, "-I 100.71.0.99 100.71.0.12");
         peer.exec("ip address add 10.244.1.66/32 dev lo");
-        assertThat(pings(peer, "-I 10.244.1.66 10.244.1.10")).isFalse();
+        assertNoReply(peer, "-I 10.244.1.66 10.244.1.10");
         assertThat(dropped("spoof_dropped")).isEqualTo(2);
     }
 
@@ -361,9 +361,9 @@ class FilterNetnsIT {
         countIncoming(underlay, "10.244.0.0/16, 100.71.0.0/16");
         node.exec("ip route del 10.244.0.0/16 dev ipsec0");
         node.exec("ip route del 100.71.0.12 dev ipsec0");
-        assertThat(pings(pod, "10.244.2.10")).isFalse();
-        assertThat(pings(node, "-I 10.244.1.1 10.244.2.10")).isFalse();
-        assertThat(pings(node, "-I 100.71.0.11 100.71.0.12")).isFalse();
+        assertNoReply(pod, "10.244.2.10");
+        assertNoReply(node, "-I 10.244.1.1 10.244.2.10");
+        assertNoReply(node, "-I 100.71.0.11 100.71.0.12");
         assertThat(dropped("clear_dropped")).isEqualTo(3);
         assertThat(underlay.exec("nft list table ip seen")).contains("packets 0 bytes 0");
     }
@@ -379,8 +379,8 @@ class FilterNetnsIT {
 
     @Test
     void dropsUntranslatedServiceAddress() throws IOException {
-        assertThat(pings(pod, "10.96.0.1")).isFalse();
-        assertThat(pings(node, "10.96.0.1")).isFalse();
+        assertNoReply(pod, "10.96.0.1");
+        assertNoReply(node, "10.96.0.1");
         assertThat(dropped("service_dropped")).isEqualTo(2);
         node.exec(
                 "nft -f -",
@@ -409,9 +409,9 @@ class FilterNetnsIT {
         node.exec("sysctl -q -w net.ipv4.conf.ipsec0.send_redirects=0");
         peer.exec("ip route add 10.244.5.0/24 via 100.71.0.11 dev ipsec0 onlink");
         countIncoming(peer, "10.244.5.5");
-        assertThat(pings(peer, "-I 10.244.2.10 10.244.5.5")).isFalse();
+        assertNoReply(peer, "-I 10.244.2.10 10.244.5.5");
         assertThat(peer.exec("nft list table ip seen")).contains("packets 1 bytes 84");
-        assertThat(pings(peer, "-I 10.244.3.10 10.244.5.5")).isFalse();
+        assertNoReply(peer, "-I 10.244.3.10 10.244.5.5");
         assertThat(peer.exec("nft list table ip seen")).contains("packets 1 bytes 84");
         assertThat(dropped("pair_dropped")).isEqualTo(1);
     }
@@ -468,6 +468,11 @@ class FilterNetnsIT {
 
     private static boolean pings(NetworkNamespace from, String arguments) {
         return from.succeeds("ping -c 1 -W 1 " + arguments);
+    }
+
+    /** A short wait suffices, because the kernel delivers a reply while ping sends the request. */
+    private static void assertNoReply(NetworkNamespace from, String arguments) {
+        assertThat(from.succeeds("ping -c 1 -W 0.2 " + arguments)).as(arguments).isFalse();
     }
 
     /**

@@ -143,9 +143,8 @@ public final class NetworkNamespace implements AutoCloseable {
     public static void wire(
             NetworkNamespace a, String deviceInA, NetworkNamespace b, String deviceInB) {
         execOnHost(
-                "ip link add %s netns %s type veth peer name %s netns %s"
+                "ip link add %s netns %s up type veth peer name %s netns %s"
                         .formatted(deviceInA, a.name, deviceInB, b.name));
-        a.exec("ip link set " + deviceInA + " up");
         b.exec("ip link set " + deviceInB + " up");
     }
 
