@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -38,8 +39,8 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Tests the direct tunnel between two edges of different clusters. Both edges are behind NAT, and
- * have the same name and the same fabric address. No test may cause a clear-text packet. Requires
- * root.
+ * have the same name, and their clusters use the same fabric addresses. No test may cause a
+ * clear-text packet. Requires root.
  *
  * <p>The last test revokes an edge, so this class must be the last one that uses the shared lab.
  */
@@ -105,11 +106,17 @@ class RemoteEdgesIT {
     static void up() {
         FIXTURE.discardAfterClass();
         lab = FIXTURE.get().lab();
-        assertThat(lab.cluster(HOST).requireStatus(EDGE).fabricAddress())
-                .isEqualTo(lab.cluster(MEMBER).requireStatus(EDGE).fabricAddress());
+        assertThat(fabricAddresses(HOST)).hasSameElementsAs(fabricAddresses(MEMBER));
         lab.host().applyManifest("communities.yaml", COMMUNITY.formatted(EDGE));
         lab.cluster(MEMBER).applyManifest("till.yaml", SERVICE);
         FIXTURE.get().connect();
+    }
+
+    /** Which node gets which address depends on the order in which the nodes are admitted. */
+    private static List<String> fabricAddresses(String cluster) {
+        return Stream.of(CONNECTOR, EDGE)
+                .map(node -> lab.cluster(cluster).requireStatus(node).fabricAddress())
+                .toList();
     }
 
     @AfterEach

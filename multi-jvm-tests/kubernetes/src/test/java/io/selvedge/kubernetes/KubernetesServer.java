@@ -62,10 +62,11 @@ public final class KubernetesServer extends FixtureResetExtension implements Bef
                         .getStore(NAMESPACE)
                         .computeIfAbsent(
                                 StartResult.class, _ -> startControlPlane(), StartResult.class);
-        switch (start) {
-            case StartResult.Started(var started) -> server = started;
-            case StartResult.Skipped(var reason) -> throw new TestAbortedException(reason);
-        }
+        server =
+                switch (start) {
+                    case StartResult.Started(var started) -> started;
+                    case StartResult.Skipped(var reason) -> throw new TestAbortedException(reason);
+                };
     }
 
     @Override

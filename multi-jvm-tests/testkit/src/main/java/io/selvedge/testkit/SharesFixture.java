@@ -8,8 +8,9 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Names the {@link SharedFixture} of a test class. {@code ./selvedge test} runs the classes of a
- * module that give the same name one after the other in one JVM, in alphabetical order.
+ * Names a fixture that classes share, such as a {@link SharedFixture} or a database server. {@code
+ * ./selvedge test} runs the classes of a module that give the same name one after the other in one
+ * JVM, in alphabetical order.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

@@ -128,7 +128,7 @@ class TestPoolTest {
                         new TestScheduler(TestJob.read(sources, Map.of()), 1),
                         _ -> List.of("-XX:TieredStopAtLevel=1", "-Djqwik.database="),
                         module,
-                        timeout,
+                        _ -> timeout,
                         event -> report.add(event, Duration.ZERO))
                 .run();
         return String.join("\n", report.summary("replay", Duration.ZERO));

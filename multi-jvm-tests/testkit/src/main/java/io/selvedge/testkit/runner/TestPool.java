@@ -24,7 +24,7 @@ final class TestPool {
     private final TestScheduler scheduler;
     private final Function<TestJob, List<String>> jvmOptions;
     private final Path logs;
-    private final Duration timeout;
+    private final Function<TestJob, Duration> timeout;
     private final Consumer<TestEvent> listener;
     private final List<TestJvm> idle = new ArrayList<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -32,14 +32,14 @@ final class TestPool {
     /**
      * Creates a pool for one run.
      *
-     * @param timeout how long a JVM may run without finishing a test
+     * @param timeout how long a job may run without finishing a test
      * @param listener receives the events of all jobs, on several threads
      */
     TestPool(
             TestScheduler scheduler,
             Function<TestJob, List<String>> jvmOptions,
             Path logs,
-            Duration timeout,
+            Function<TestJob, Duration> timeout,
             Consumer<TestEvent> listener) {
         this.scheduler = scheduler;
         this.jvmOptions = jvmOptions;
@@ -76,7 +76,7 @@ final class TestPool {
         boolean passed = false;
         try {
             jvm = jvm != null ? jvm : new TestJvm(job, jvmOptions.apply(job), logs);
-            passed = jvm.run(job, timeout, listener);
+            passed = jvm.run(job, timeout.apply(job), listener);
         } catch (IOException | InterruptedException | RuntimeException | Error failed) {
             listener.accept(new TestEvent(Kind.FAILED, job.name(), "", "failed to run: " + failed));
         }

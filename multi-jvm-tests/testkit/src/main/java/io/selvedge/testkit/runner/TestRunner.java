@@ -25,7 +25,6 @@ final class TestRunner {
     private static final Path ROOT = Path.of("").toAbsolutePath();
     private static final Path LOGS = Path.of("target/test-logs");
     private static final String DURATIONS = "test-durations.properties";
-    private static final Duration HUNG_TEST_TIMEOUT = Duration.ofMinutes(20);
     private static final int MAX_SLOTS = 12;
 
     /** The width of the terminal, or 0 if standard error is not a terminal. */
@@ -54,7 +53,7 @@ final class TestRunner {
                         job -> jvmOptions(job, properties),
                         LOGS,
                         // A single class hides no other results, and may be a long benchmark.
-                        sources.size() == 1 ? Duration.ofDays(1) : HUNG_TEST_TIMEOUT,
+                        job -> sources.size() == 1 ? Duration.ofDays(1) : hangTimeout(job),
                         event -> {
                             report.add(event, elapsed());
                             if (event.kind() == Kind.CLASS_FINISHED
@@ -98,6 +97,11 @@ final class TestRunner {
             System.err.println(line);
             nextProgress = now.plusSeconds(Math.max(60, now.toSeconds() / 5));
         }
+    }
+
+    /** Returns the time after which a test counts as hung, even on a much slower host. */
+    private static Duration hangTimeout(TestJob job) {
+        return Duration.ofMinutes(10).plusSeconds(3L * job.seconds());
     }
 
     private Duration elapsed() {
