@@ -112,7 +112,7 @@ class RemoteEdgesIT {
         FIXTURE.get().connect();
     }
 
-    /** Which node gets which address depends on the order in which the nodes are admitted. */
+    /** Returns the addresses of both nodes, which are assigned in the order of admission. */
     private static List<String> fabricAddresses(String cluster) {
         return Stream.of(CONNECTOR, EDGE)
                 .map(node -> lab.cluster(cluster).requireStatus(node).fabricAddress())
