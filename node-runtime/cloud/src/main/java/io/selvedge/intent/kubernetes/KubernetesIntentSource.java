@@ -14,6 +14,7 @@ import io.selvedge.node.status.MonotonicClock;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -69,6 +70,7 @@ public final class KubernetesIntentSource implements IntentSource {
     private @Nullable Thread thread;
     private volatile boolean closing;
     private Backoff backoff = Backoff.between(Duration.ofMillis(250), Duration.ofSeconds(5));
+    private InstantSource clock = MonotonicClock.CLOCK;
     private Instant lastContact = now(); // on the monotonic clock
     private @Nullable Instant lastContactTime;
     private long latestVersion;
@@ -119,16 +121,21 @@ public final class KubernetesIntentSource implements IntentSource {
 
     @Override
     public void start(Consumer<DeclaredObjects> listener) {
-        start(listener, HEARTBEAT_INTERVAL, WATCH_TIMEOUT);
+        start(listener, HEARTBEAT_INTERVAL, WATCH_TIMEOUT, clock);
     }
 
-    /** Starts the source with another {@link #HEARTBEAT_INTERVAL} and {@link #WATCH_TIMEOUT}. */
-    void start(Consumer<DeclaredObjects> listener, Duration heartbeat, Duration watchTimeout) {
+    /** Starts the source with other intervals and another monotonic clock. */
+    void start(
+            Consumer<DeclaredObjects> listener,
+            Duration heartbeat,
+            Duration watchTimeout,
+            InstantSource monotonic) {
         if (thread != null) {
             throw new IllegalStateException(
                     "internal error: the watcher of the Kubernetes resources has already been"
                             + " started");
         }
+        clock = monotonic;
         thread =
                 Thread.ofPlatform()
                         .daemon()
@@ -298,8 +305,8 @@ public final class KubernetesIntentSource implements IntentSource {
                                 .formatted(access, lastContactTime, message));
     }
 
-    private static Instant now() {
-        return MonotonicClock.CLOCK.instant();
+    private Instant now() {
+        return clock.instant();
     }
 
     private void recordContact() {

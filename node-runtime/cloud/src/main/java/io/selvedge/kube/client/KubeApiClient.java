@@ -45,6 +45,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Credentials are read once, so long-running callers create a new client after a failure.
  */
 public final class KubeApiClient implements AutoCloseable {
+    /** The longest time by which a watch request may outlast its timeout. */
+    private static final Duration WATCH_GRACE_PERIOD = Duration.ofSeconds(30);
+
     public static final ObjectMapper JSON = new ObjectMapper();
 
     private static final Duration WATCH_TIMEOUT = Duration.ofMinutes(10);
@@ -142,6 +145,7 @@ public final class KubeApiClient implements AutoCloseable {
                         (from, events, end) -> openWatch(kind, from, timeout, events, end),
                         version,
                         timeout,
+                        WATCH_GRACE_PERIOD,
                         onEvent,
                         onEnd));
     }

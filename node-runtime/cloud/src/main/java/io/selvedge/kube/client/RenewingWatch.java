@@ -21,11 +21,9 @@ import java.util.function.Consumer;
  * indicates a broken connection. Thread-safe.
  */
 final class RenewingWatch implements Watch {
-    /** The longest time by which a request may outlast its timeout. */
-    private static final Duration GRACE_PERIOD = Duration.ofSeconds(30);
-
     private final Opener opener;
     private final Duration timeout;
+    private final Duration gracePeriod;
     private final BiConsumer<Watcher.Action, GenericKubernetesResource> onEvent;
     private final Thread thread;
     private volatile long version;
@@ -51,16 +49,19 @@ final class RenewingWatch implements Watch {
      * Sends the first request.
      *
      * @param timeout the time after which the server ends each request of the opener
+     * @param gracePeriod the longest time by which a request may outlast its timeout
      */
     RenewingWatch(
             Opener opener,
             long version,
             Duration timeout,
+            Duration gracePeriod,
             BiConsumer<Watcher.Action, GenericKubernetesResource> onEvent,
             Consumer<WatcherException> onEnd) {
         this.opener = opener;
         this.version = version;
         this.timeout = timeout;
+        this.gracePeriod = gracePeriod;
         this.onEvent = onEvent;
         this.request = open();
         this.thread = Thread.ofVirtual().name("kubernetes-watch").start(() -> run(onEnd));
@@ -103,9 +104,8 @@ final class RenewingWatch implements Watch {
 
     private WatcherException awaitEnd()
             throws InterruptedException, ExecutionException, TimeoutException {
-        long limit = timeout.toMillis() + Math.min(timeout.toMillis(), GRACE_PERIOD.toMillis());
         try (var _ = request.watch()) {
-            return request.end().get(limit, TimeUnit.MILLISECONDS);
+            return request.end().get(timeout.plus(gracePeriod).toMillis(), TimeUnit.MILLISECONDS);
         }
     }
 

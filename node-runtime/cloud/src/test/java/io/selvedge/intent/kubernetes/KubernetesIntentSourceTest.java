@@ -18,6 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -30,7 +31,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -64,6 +64,7 @@ class KubernetesIntentSourceTest {
     private volatile int errorStatus = 403;
     private volatile Duration watchDuration = Duration.ofHours(1);
     private volatile int serverVersion = 7;
+    private volatile Instant now = Instant.EPOCH;
     @TempDir private Path directory = Path.of("");
 
     KubernetesIntentSourceTest() throws IOException {
@@ -173,7 +174,7 @@ class KubernetesIntentSourceTest {
                   "metadata": {"namespace": "shop", "name": "deny-all", "resourceVersion": "5"}}]
                 """;
         try (var source = source()) {
-            source.start(updates::add, HEARTBEAT, WATCH_TIMEOUT);
+            source.start(updates::add, HEARTBEAT, WATCH_TIMEOUT, () -> now);
             await().atMost(Duration.ofSeconds(20)).until(() -> heartbeats.get() > 0);
             assertThat(version().of(IntentKind.POLICY).read()).isZero();
 
@@ -190,27 +191,29 @@ class KubernetesIntentSourceTest {
 
     @Test
     void continuesFromLastVersionWithoutListingWhenWatchesTimeOut() throws IOException {
-        watchDuration = Duration.ofSeconds(3);
+        watchDuration = Duration.ofSeconds(1);
         try (var source = source()) {
-            source.start(updates::add, HEARTBEAT, watchDuration);
+            source.start(updates::add, HEARTBEAT, watchDuration, () -> now);
             await().atMost(Duration.ofSeconds(40)).until(() -> !nodeWatches.isEmpty());
             serverVersion = 9;
 
             await().atMost(Duration.ofSeconds(40))
                     .until(() -> nodeWatches.getLast().contains("resourceVersion=9"));
+            int before = heartbeats.get();
+            await().atMost(Duration.ofSeconds(40)).until(() -> heartbeats.get() > before + 1);
+            now = now.plusSeconds(2);
             await().atMost(Duration.ofSeconds(40)).until(() -> version().read() == 9);
         }
 
         assertThat(lists).hasValue(IntentKind.values().length);
     }
 
-    /** A watch ends early if the server restarts, and never if the connection is broken. */
-    @ParameterizedTest
-    @CsvSource({"0, 600", "3600, 1"})
-    void listsAgainWhenWatchDoesNotEndAtItsTimeout(int seconds, int timeout) throws IOException {
-        watchDuration = Duration.ofSeconds(seconds);
+    /** A watch ends early if the server restarts. */
+    @Test
+    void listsAgainWhenWatchEndsBeforeItsTimeout() throws IOException {
+        watchDuration = Duration.ZERO;
         try (var source = source()) {
-            source.start(updates::add, HEARTBEAT, Duration.ofSeconds(timeout));
+            source.start(updates::add);
 
             await().atMost(Duration.ofSeconds(40))
                     .until(() -> lists.get() > IntentKind.values().length);
@@ -218,14 +221,24 @@ class KubernetesIntentSourceTest {
     }
 
     @Test
-    void doesNotRelistWhenServerIsSlow() throws IOException {
-        heartbeatDelay = Duration.ofSeconds(8);
+    void listsAgainOnlyWhenSlowServerExceedsResponseTimeout() throws IOException {
+        heartbeatDelay = Duration.ofHours(1);
+        // The bookmarks of the renewed watches make the source read the clock.
+        watchDuration = Duration.ofSeconds(1);
         try (var source = source()) {
-            source.start(updates::add, HEARTBEAT, WATCH_TIMEOUT);
-            await().atMost(Duration.ofSeconds(40)).until(() -> heartbeats.get() == 2);
+            source.start(updates::add, HEARTBEAT, watchDuration, () -> now);
+            await().atMost(Duration.ofSeconds(40)).until(() -> heartbeats.get() == 1);
+
+            now = now.plusSeconds(14);
+            int before = nodeWatches.size();
+            await().atMost(Duration.ofSeconds(40)).until(() -> nodeWatches.size() > before + 1);
+            assertThat(lists).hasValue(IntentKind.values().length);
+            assertThat(updates).hasSize(1);
+
+            now = now.plusSeconds(2);
+            await().atMost(Duration.ofSeconds(40))
+                    .until(() -> lists.get() > IntentKind.values().length);
         }
-        assertThat(lists).hasValue(IntentKind.values().length);
-        assertThat(updates).hasSize(1);
     }
 
     /** A permission can be missing after an upgrade whose RBAC rules were not applied. */

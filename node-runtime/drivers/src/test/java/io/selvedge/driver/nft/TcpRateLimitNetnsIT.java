@@ -4,11 +4,13 @@ package io.selvedge.driver.nft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.ratelimit.TokenBucketRate;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
@@ -24,6 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -85,10 +88,14 @@ class TcpRateLimitNetnsIT {
             connect(OTHER, burst);
             assertThat(limitedNodes()).isEmpty();
 
-            for (int i = 0; i < burst && limitedNodes().isEmpty(); i++) {
-                connect(EDGE, 2);
-            }
-            assertThat(limitedNodes()).containsExactly(EDGE);
+            assertLimitsEdge(
+                    FloodLimits.TCP_CONNECTIONS,
+                    burst,
+                    () -> {
+                        for (int i = 0; i < burst && limitedNodes().isEmpty(); i++) {
+                            connect(EDGE, 2);
+                        }
+                    });
         }
     }
 
@@ -100,11 +107,13 @@ class TcpRateLimitNetnsIT {
             transfer(server, OTHER, burst / 1_000, 1_000);
             assertThat(limitedNodes()).isEmpty();
 
-            transfer(server, EDGE, 3 * burst / 2 / 4_000, 4_000);
+            assertLimitsEdge(
+                    FloodLimits.TCP_BYTES,
+                    burst / 3,
+                    () -> transfer(server, EDGE, 3 * burst / 2 / 4_000, 4_000));
             assertThat(cloudNode.exec("nft list counter inet selvedge flood_dropped"))
                     .as("rate limiting is not counted as a flood")
                     .contains("packets 0 ");
-            assertThat(limitedNodes()).containsExactly(EDGE);
         }
     }
 
@@ -116,9 +125,23 @@ class TcpRateLimitNetnsIT {
             transfer(server, OTHER, burst / 2, 1);
             assertThat(limitedNodes()).isEmpty();
 
-            transfer(server, EDGE, 2 * burst, 1);
-            assertThat(limitedNodes()).containsExactly(EDGE);
+            assertLimitsEdge(
+                    FloodLimits.TCP_SEGMENTS, burst, () -> transfer(server, EDGE, 2 * burst, 1));
         }
+    }
+
+    /**
+     * Sends traffic that exceeds the burst by at least {@code excess} tokens. The kernel's clock
+     * cannot be replaced, so the traffic is repeated if it was slow enough to stay below the rate.
+     */
+    private void assertLimitsEdge(TokenBucketRate rate, int excess, Executable traffic) {
+        long earned;
+        do {
+            long start = System.nanoTime();
+            assertDoesNotThrow(traffic);
+            earned = (System.nanoTime() - start) * rate.tokens() / 1_000_000_000;
+        } while (earned >= excess - 1 && limitedNodes().isEmpty());
+        assertThat(limitedNodes()).containsExactly(EDGE);
     }
 
     private void transfer(ServerSocket server, int from, int times, int bytes) throws IOException {

@@ -59,7 +59,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Connects the connectors of three clusters with the real path controller, IKE daemon, prober,
  * routes and packet filter.
  */
-@Tag("kernel")
+@Tag("slow")
 class ClusterTunnelsNetnsIT {
     private final TestConnectors set = new TestConnectors(false);
     private final NetworkNamespace internet = NetworkNamespace.create("clusters-wan");

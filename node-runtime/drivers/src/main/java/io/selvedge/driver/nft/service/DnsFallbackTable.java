@@ -42,6 +42,12 @@ public final class DnsFallbackTable {
     /** The interval at which the DNS server must call {@link #sendHeartbeat}. */
     public static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(2);
 
+    /** The timeout of {@code alive}: just below the 5 s after which glibc retries a query. */
+    private static final Duration ALIVE_TIMEOUT = Duration.ofMillis(4_800);
+
+    /** The time for which a server that is stopping counts as hung. */
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(3);
+
     /** The timeout of {@code serving}, and therefore the longest gap that can be reported. */
     private static final Duration SERVING_TIMEOUT = Duration.ofDays(12);
 
@@ -59,17 +65,15 @@ public final class DnsFallbackTable {
 
     private static final Pattern EXPIRES = Pattern.compile("\"expires\": *(\\d+)");
 
-    /** The timeout of {@code alive} is just below the 5 s after which glibc retries a query. */
     private static final String SETS =
             """
             table %s {
-            set alive { typeof meta mark; size 8; flags dynamic,timeout; timeout 4800ms; }
+            set alive { typeof meta mark; size 8; flags dynamic,timeout; timeout %dms; }
             set watched { typeof meta mark; size 8; flags dynamic,timeout; timeout 10m; }
             set closed { typeof meta mark; size 8; flags dynamic,timeout; timeout 90s; }
             set serving { typeof meta mark; size 8; flags dynamic,timeout; timeout %ds; }
             }
-            """
-                    .formatted(TABLE, SERVING_TIMEOUT.toSeconds());
+            """;
 
     private static final String DNS = "meta l4proto { tcp, udp } th dport 53";
     private static final String FALLBACK =
@@ -77,11 +81,19 @@ public final class DnsFallbackTable {
     private static final String HUNG = "FLAG @watched FLAG != @alive ";
 
     private final CommandRunner commands;
+    private final Duration aliveTimeout;
+    private final Duration drainTimeout;
     private @Nullable DnsFallbackPlan applied;
     private String listing = "";
 
     public DnsFallbackTable(CommandRunner commands) {
+        this(commands, ALIVE_TIMEOUT, DRAIN_TIMEOUT);
+    }
+
+    DnsFallbackTable(CommandRunner commands, Duration aliveTimeout, Duration drainTimeout) {
         this.commands = commands;
+        this.aliveTimeout = aliveTimeout;
+        this.drainTimeout = drainTimeout;
     }
 
     /** Signals that the DNS server answers queries. Does not block. */
@@ -157,7 +169,7 @@ public final class DnsFallbackTable {
         return commands.attempt(Map.of(), "", List.of("nft", option, command)).stdout();
     }
 
-    private static String script(DnsFallbackPlan plan) {
+    private String script(DnsFallbackPlan plan) {
         var rules = new StringBuilder();
         addSignalChains(rules);
         if (!plan.equals(DnsFallbackPlan.NONE)) {
@@ -169,11 +181,12 @@ public final class DnsFallbackTable {
         if (!plan.redirects().isEmpty()) {
             addRedirectChains(rules, plan);
         }
+        var sets = SETS.formatted(TABLE, aliveTimeout.toMillis(), SERVING_TIMEOUT.toSeconds());
         return "%sflush table %s\ntable %2$s {\n%s}\n"
-                .formatted(SETS, TABLE, rules.toString().replace("FLAG", "meta mark & 0"));
+                .formatted(sets, TABLE, rules.toString().replace("FLAG", "meta mark & 0"));
     }
 
-    private static void addSignalChains(StringBuilder rules) {
+    private void addSignalChains(StringBuilder rules) {
         var signal = "ip daddr " + SIGNAL_ADDRESS + " udp dport ";
         chain(
                 rules,
@@ -187,8 +200,9 @@ public final class DnsFallbackTable {
                         signal
                                 + STOP_PORT
                                 + " meta skuid 0 update @closed { FLAG }"
-                                + " update @watched { FLAG timeout 3s } delete @alive { FLAG }"
-                                + " delete @serving { FLAG } notrack"));
+                                + " update @watched { FLAG timeout %dms }"
+                                        .formatted(drainTimeout.toMillis())
+                                + " delete @alive { FLAG } delete @serving { FLAG } notrack"));
         chain(
                 rules,
                 "discard_signals",

@@ -53,7 +53,7 @@ class DnsFallbackNetnsIT {
     private final NetworkNamespace pod = NetworkNamespace.create("gap-pod");
     private final NetworkNamespace node = NetworkNamespace.create("gap-node");
     private final NetworkNamespace connector = NetworkNamespace.create("gap-connector");
-    private final DnsFallbackTable table = new DnsFallbackTable(node.commands());
+    private final DnsFallbackTable table = newTable();
     private final List<AutoCloseable> local = new ArrayList<>();
     private final List<AutoCloseable> remote = new ArrayList<>();
     private final List<DatagramSocket> reused = new ArrayList<>();
@@ -130,7 +130,7 @@ class DnsFallbackNetnsIT {
 
         assertThat(responders()).containsExactly("connector");
         Thread.sleep(2_000);
-        var successor = new DnsFallbackTable(node.commands());
+        var successor = newTable();
         successor.apply(REDIRECT);
         assertThat(successor.timeSinceHeartbeat())
                 .isBetween(Duration.ofSeconds(2), Duration.ofSeconds(60));
@@ -173,11 +173,22 @@ class DnsFallbackNetnsIT {
     void redirectsWhileServerIsHung() throws Exception {
         assertThat(responders()).containsExactly("local");
 
-        Thread.sleep(5_000);
+        node.exec("nft flush set " + DnsFallbackTable.TABLE + " alive");
         assertThat(responders()).containsExactly("connector");
 
         signal(DnsFallbackTable::sendHeartbeat);
         assertThat(responders()).containsExactly("local");
+    }
+
+    @Test
+    void redirectsBeforeGlibcRetriesWithDefaultTimeout() throws Exception {
+        table.remove();
+        new DnsFallbackTable(node.commands()).apply(REDIRECT);
+        signal(DnsFallbackTable::sendHeartbeat);
+
+        Thread.sleep(5_000);
+
+        assertThat(responders()).containsExactly("connector");
     }
 
     @Test
@@ -230,6 +241,11 @@ class DnsFallbackNetnsIT {
         assertThat(responders()).containsExactly("connector");
         table.remove();
         assertThat(node.exec("nft list tables")).doesNotContain(DnsFallbackTable.NAME);
+    }
+
+    /** Returns a table whose flags do not expire during a test. */
+    private DnsFallbackTable newTable() {
+        return new DnsFallbackTable(node.commands(), Duration.ofHours(1), Duration.ofHours(1));
     }
 
     private void start() {
