@@ -244,6 +244,16 @@ class ConsoleIT extends SharedDemoLab {
         browser.awaitText(".freshness", "Replay of");
         browser.awaitCount(PARTITION, 0);
 
+        // A move of the slider takes effect a moment later, but must not undo a navigation.
+        browser.script(
+                """
+                const slider = document.querySelector('input[type=range]');
+                slider.dispatchEvent(new Event('input'));
+                location.hash = '#/nodes';
+                return new Promise((resolve) => setTimeout(resolve, 300));
+                """);
+        assertThat(browser.url()).endsWith("#/nodes");
+
         open("map?at=" + beforePartition);
         browser.awaitCount(".box.good", 5);
         assertThat(positionsOfNodes()).isEqualTo(positions);

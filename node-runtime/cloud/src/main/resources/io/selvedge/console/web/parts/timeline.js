@@ -90,8 +90,9 @@ export function Timeline({ busy }) {
     if (drag.timer) return;
     // Leaving the live view adds one entry to the browser's history, and further moves replace it.
     show(drag.time, at !== null);
+    const link = location.hash;
     drag.timer = setTimeout(() => {
-      show(drag.time, true);
+      if (location.hash === link) show(drag.time, true);
       setDragged(null);
       drag.timer = null;
     }, DRAG_INTERVAL_MILLIS);
