@@ -65,16 +65,6 @@ public final class DnsFallbackTable {
 
     private static final Pattern EXPIRES = Pattern.compile("\"expires\": *(\\d+)");
 
-    private static final String SETS =
-            """
-            table %s {
-            set alive { typeof meta mark; size 8; flags dynamic,timeout; timeout %dms; }
-            set watched { typeof meta mark; size 8; flags dynamic,timeout; timeout 10m; }
-            set closed { typeof meta mark; size 8; flags dynamic,timeout; timeout 90s; }
-            set serving { typeof meta mark; size 8; flags dynamic,timeout; timeout %ds; }
-            }
-            """;
-
     private static final String DNS = "meta l4proto { tcp, udp } th dport 53";
     private static final String FALLBACK =
             "meta l4proto { tcp, udp } th dport " + DnsFallbackPlan.PORT;
@@ -181,7 +171,16 @@ public final class DnsFallbackTable {
         if (!plan.redirects().isEmpty()) {
             addRedirectChains(rules, plan);
         }
-        var sets = SETS.formatted(TABLE, aliveTimeout.toMillis(), SERVING_TIMEOUT.toSeconds());
+        var sets =
+                """
+                table %s {
+                set alive { typeof meta mark; size 8; flags dynamic,timeout; timeout %dms; }
+                set watched { typeof meta mark; size 8; flags dynamic,timeout; timeout 10m; }
+                set closed { typeof meta mark; size 8; flags dynamic,timeout; timeout 90s; }
+                set serving { typeof meta mark; size 8; flags dynamic,timeout; timeout %ds; }
+                }
+                """
+                        .formatted(TABLE, aliveTimeout.toMillis(), SERVING_TIMEOUT.toSeconds());
         return "%sflush table %s\ntable %2$s {\n%s}\n"
                 .formatted(sets, TABLE, rules.toString().replace("FLAG", "meta mark & 0"));
     }
