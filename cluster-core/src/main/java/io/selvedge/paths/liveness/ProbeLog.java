@@ -5,6 +5,7 @@ package io.selvedge.paths.liveness;
 import io.selvedge.model.IpAddress;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -33,6 +34,9 @@ public final class ProbeLog {
      */
     public static final int MISS_THRESHOLD_NO_TIMEOUT = 20;
 
+    /** The shortest interval between two probes of an address. */
+    public static final int MIN_PROBE_GAP_MILLIS = 80;
+
     /** The time for which a probe reply is evidence that a path works. */
     public static final long FRESH_MILLIS = 900;
 
@@ -48,12 +52,12 @@ public final class ProbeLog {
     /** The number of probe timeouts for each address since its last reply. */
     private final Map<IpAddress, Integer> timeouts = new HashMap<>();
 
-    /** The time of the last reply from an address, and the number of its replies. */
-    private record Replies(long last, long count) {}
+    /** The time and the round-trip time of the last reply from an address, and its reply count. */
+    private record Replies(long last, long roundTrip, long count) {}
 
-    /** Records a probe reply from the address. */
-    public void answered(IpAddress address, long now) {
-        answers.put(address, new Replies(now, count(address) + 1));
+    /** Records a probe reply from the address, with its round-trip time in milliseconds. */
+    public void answered(IpAddress address, long roundTrip, long now) {
+        answers.put(address, new Replies(now, roundTrip, count(address) + 1));
         baselines.remove(address);
         timeouts.remove(address);
     }
@@ -92,8 +96,10 @@ public final class ProbeLog {
      * times.
      */
     public boolean isUnresponsive(IpAddress address, IpAddress reference, long now) {
+        var own = answers.get(address);
+        long inFlight = own == null ? 0 : own.roundTrip() / MIN_PROBE_GAP_MILLIS;
         return missed(address, reference, now)
-                >= (hasTimedOut(address) ? MISS_THRESHOLD : MISS_THRESHOLD_NO_TIMEOUT);
+                >= (hasTimedOut(address) ? MISS_THRESHOLD : MISS_THRESHOLD_NO_TIMEOUT + inFlight);
     }
 
     /** Returns whether enough probes to the address have timed out since its last reply. */
@@ -103,18 +109,21 @@ public final class ProbeLog {
 
     /**
      * Returns how often {@code reference} has replied since {@code address} last replied, or 0 if
-     * {@code reference} has not replied recently.
+     * {@code reference} has not replied recently. Replies to probes that were sent earlier do not
+     * count, because a slow reference peer answers them long after a fast peer.
      */
     public long missed(IpAddress address, IpAddress reference, long now) {
         if (!answers(reference, now)) {
             return 0;
         }
         long count = count(reference);
-        long baseline =
-                baselines
+        var own = answers.get(address);
+        var other = Objects.requireNonNull(answers.get(reference));
+        boolean sentEarlier = own != null && other.last() - other.roundTrip() < own.last();
+        return count
+                - baselines
                         .computeIfAbsent(address, _ -> new HashMap<>())
-                        .computeIfAbsent(reference, _ -> count);
-        return count - baseline;
+                        .merge(reference, count, (before, _) -> sentEarlier ? count : before);
     }
 
     /**

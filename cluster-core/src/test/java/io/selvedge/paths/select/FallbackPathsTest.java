@@ -64,7 +64,7 @@ class FallbackPathsTest {
         var _ = simulate(List.of(2, 3), List.of(2, 3));
         for (int round = 0; round < 2 * ProbeLog.MISS_THRESHOLD_NO_TIMEOUT; round++) {
             now += 2_000;
-            probes.answered(peer(3).address(), now);
+            probes.answered(peer(3).address(), 0, now);
             var decision =
                     logic.step(
                             plan,
@@ -130,7 +130,7 @@ class FallbackPathsTest {
         for (long end = now + 3_000; now < end; now += 100) {
             for (int number : established) {
                 if (answering.contains(number)) {
-                    probes.answered(peer(number).address(), now);
+                    probes.answered(peer(number).address(), 0, now);
                 } else {
                     probes.timedOut(peer(number).address());
                 }

@@ -111,9 +111,9 @@ class PathSelectorTest {
     void usesDirectPathOnlyAfterProbesSucceed() {
         assertThat(toPeers(step(direct, none(), 0))).isEmpty();
         assertThat(pathType()).isEqualTo(PathType.RELAY);
-        probes.answered(PEER, 100);
+        probes.answered(PEER, 0, 100);
         assertThat(toPeers(step(direct, none(), 100))).isEmpty();
-        probes.answered(PEER, 300);
+        probes.answered(PEER, 0, 300);
         assertThat(toPeers(step(direct, none(), 300))).containsOnlyKeys(routes());
         assertThat(pathType()).isEqualTo(PathType.DIRECT);
     }
@@ -150,8 +150,8 @@ class PathSelectorTest {
         var partialSas = List.of(partial(2, connection(2)));
         logic.step(plan, new ObservedPaths(List.of(), partialSas, none()), 0);
         assertThat(path(2).state()).isNotEqualTo(State.UP);
-        probes.answered(PEER, 100);
-        probes.answered(PEER, 300);
+        probes.answered(PEER, 0, 100);
+        probes.answered(PEER, 0, 300);
         var decision = logic.step(plan, new ObservedPaths(List.of(), partialSas, none()), 300);
         assertThat(decision.routes().keySet())
                 .contains("path " + PEER + "/32 dev ipsec1 src " + Fabrics.fabricAddress(1))
@@ -188,7 +188,7 @@ class PathSelectorTest {
 
     @Test
     void keepsDirectPathWithReducedMtu() {
-        probes.answered(PEER, 0);
+        probes.answered(PEER, 0, 0);
         var full = step(direct, routes(), 0);
         assertThat(toPeers(full)).containsOnlyKeys(routes());
         logic.setPathMtu(PEER, 1280);
@@ -201,15 +201,15 @@ class PathSelectorTest {
 
     @Test
     void ignoresRepliesFromEarlierTunnel() {
-        probes.answered(PEER, 100);
-        probes.answered(PEER, 300);
+        probes.answered(PEER, 0, 100);
+        probes.answered(PEER, 0, 300);
         assertThat(toPeers(step(List.of(), none(), 300))).isEmpty();
         assertThat(toPeers(step(direct, none(), 400))).isEmpty();
     }
 
     @Test
     void takesNoActionWhenAllTunnelsAreEstablished() {
-        probes.answered(PEER, 0);
+        probes.answered(PEER, 0, 0);
         var decision = step(direct, routes(), 0);
         assertThat(toPeers(decision)).containsOnlyKeys(routes());
         assertThat(decision.actions()).isEmpty();
@@ -223,7 +223,7 @@ class PathSelectorTest {
 
     @Test
     void leavesUnresponsiveDirectPathWhileRelayResponds() {
-        probes.answered(RELAY, 0);
+        probes.answered(RELAY, 0, 0);
         assertThat(step(direct, routes(), 0).abandoned()).isEmpty();
         var decision = relayAnswers(ProbeLog.MISS_THRESHOLD);
         assertThat(decision.abandoned()).containsOnlyKeys("node2");
@@ -235,10 +235,10 @@ class PathSelectorTest {
     @Test
     void keepsDirectPathUntilItsProbesTimeOut() {
         step(direct, routes(), 0);
-        probes.answered(PEER, 0);
+        probes.answered(PEER, 0, 0);
         probes.timedOut(PEER);
         for (int i = 0; i < ProbeLog.MISS_THRESHOLD_NO_TIMEOUT; i++) {
-            probes.answered(RELAY, i * 80L);
+            probes.answered(RELAY, 0, i * 80L);
             assertThat(step(direct, routes(), i * 80L).abandoned()).isEmpty();
         }
         probes.timedOut(PEER);
@@ -249,10 +249,10 @@ class PathSelectorTest {
     void leavesDirectPathLaterWhenNoTimeoutsAreReported() {
         step(direct, routes(), 0);
         for (int i = 0; i < ProbeLog.MISS_THRESHOLD_NO_TIMEOUT; i++) {
-            probes.answered(RELAY, i * 80L);
+            probes.answered(RELAY, 0, i * 80L);
             step(direct, routes(), i * 80L);
         }
-        probes.answered(RELAY, 1_600);
+        probes.answered(RELAY, 0, 1_600);
         assertThat(step(direct, routes(), 1_600).abandoned()).containsOnlyKeys("node2");
     }
 
@@ -260,20 +260,20 @@ class PathSelectorTest {
     void replyIsRelevantOnlyIfItCanChangePath() {
         step(direct, none(), 0);
         assertThat(logic.mayChangePath(plan, PEER, 0)).as("the reply verifies the path").isTrue();
-        probes.answered(PEER, 100);
-        probes.answered(PEER, 300);
+        probes.answered(PEER, 0, 100);
+        probes.answered(PEER, 0, 300);
         step(direct, none(), 300);
         assertThat(logic.mayChangePath(plan, PEER, 500))
                 .as("the path is already healthy")
                 .isFalse();
 
         for (int i = 0; i < ProbeLog.MISS_THRESHOLD; i++) {
-            probes.answered(RELAY, 600 + i);
+            probes.answered(RELAY, 0, 600 + i);
             assertThat(logic.mayChangePath(plan, RELAY, 600 + i))
                     .as("reply %d from the relay while the peer is unresponsive", i)
                     .isEqualTo(i >= PathSelector.TOLERATED_MISSES);
         }
-        probes.answered(PEER, 700);
+        probes.answered(PEER, 0, 700);
         assertThat(logic.mayChangePath(plan, RELAY, 700))
                 .as("the relay and the peer both respond")
                 .isFalse();
@@ -281,29 +281,29 @@ class PathSelectorTest {
 
     @Test
     void requiresMoreRepliesAfterPathFailure() {
-        probes.answered(RELAY, 0);
+        probes.answered(RELAY, 0, 0);
         step(direct, routes(), 0);
         relayAnswers(ProbeLog.MISS_THRESHOLD);
         for (int i = 1; i < PathStateMachine.REQUIRED_REPLIES_IN_HOLD_DOWN; i++) {
-            probes.answered(PEER, 1_000 + i * 200L);
+            probes.answered(PEER, 0, 1_000 + i * 200L);
             assertThat(toPeers(step(direct, none(), 1_000 + i * 200L))).isEmpty();
         }
-        probes.answered(PEER, 4_000);
+        probes.answered(PEER, 0, 4_000);
         assertThat(toPeers(step(direct, none(), 4_000))).isNotEmpty();
     }
 
     @Test
     void keepsDirectPathThatRespondsOccasionally() {
         for (int round = 0; round < 10; round++) {
-            probes.answered(PEER, round * 600L);
+            probes.answered(PEER, 0, round * 600L);
             assertThat(relayAnswers(ProbeLog.MISS_THRESHOLD - 1).abandoned()).isEmpty();
         }
     }
 
     @Test
     void keepsFailedDirectPathWhenRelayIsAlsoDown() {
-        probes.answered(PEER, 0);
-        probes.answered(RELAY, 0);
+        probes.answered(PEER, 0, 0);
+        probes.answered(RELAY, 0, 0);
         for (int millis = 0; millis < 60_000; millis += 200) {
             assertThat(toPeers(step(direct, routes(), millis))).isNotEmpty();
         }
@@ -335,11 +335,11 @@ class PathSelectorTest {
         assertThat(actions(relay, unused, 100))
                 .as("the new SA is established only at this end")
                 .isEmpty();
-        probes.answered(PEER, 200);
-        probes.answered(PEER, 400);
+        probes.answered(PEER, 0, 200);
+        probes.answered(PEER, 0, 400);
         assertThat(actions(relay, unused, 400)).as("the replies came through the old SA").isEmpty();
         assertThat(actions(relay, inUse, 2_000)).as("the replies are too old").isEmpty();
-        probes.answered(PEER, 2_200);
+        probes.answered(PEER, 0, 2_200);
         assertDeletes(actions(relay, inUse, 2_200), 3);
     }
 
@@ -353,13 +353,13 @@ class PathSelectorTest {
     @Test
     void repliesThroughOldSaDoNotChangeRoutes() {
         step(List.of(previous(3)), none(), 0);
-        probes.answered(PEER, 100);
-        probes.answered(PEER, 300);
+        probes.answered(PEER, 0, 100);
+        probes.answered(PEER, 0, 300);
         assertThat(toPeers(step(List.of(previous(3)), none(), 300))).isEmpty();
         var both = List.of(previous(3), up(4, connection(2), 0));
         assertThat(toPeers(step(both, none(), 400))).isEmpty();
-        probes.answered(PEER, 500);
-        probes.answered(PEER, 700);
+        probes.answered(PEER, 0, 500);
+        probes.answered(PEER, 0, 700);
         assertThat(toPeers(step(both, none(), 700))).isEmpty();
         var inUse = List.of(previous(3), up(4, connection(2), 1));
         assertThat(toPeers(step(inUse, none(), 800))).containsOnlyKeys(routes());
@@ -399,8 +399,8 @@ class PathSelectorTest {
                 .isInstanceOf(Initiate.class);
         var recreated = List.of(previous(3), up(4, connection(2), 1));
         assertThat(actions(relay, recreated, 300)).isEmpty();
-        probes.answered(PEER, 400);
-        probes.answered(PEER, 500);
+        probes.answered(PEER, 0, 400);
+        probes.answered(PEER, 0, 500);
         assertDeletes(actions(relay, recreated, 500), 3);
     }
 
@@ -588,7 +588,7 @@ class PathSelectorTest {
     private PathDecision relayAnswers(int times) {
         var decision = step(direct, routes(), 0);
         for (int i = 1; i <= times; i++) {
-            probes.answered(RELAY, i * 200L);
+            probes.answered(RELAY, 0, i * 200L);
             probes.timedOut(PEER);
             decision = step(direct, routes(), i * 200L);
         }

@@ -82,12 +82,12 @@ class RemoteEdgePathsTest {
     void discardsTheProbeHistoryOfARemovedEdge() {
         var edge = peer().address();
         var connector = HOST.fabricAddress(CONNECTOR);
-        probes.answered(connector, now);
-        probes.answered(edge, now);
+        probes.answered(connector, 0, now);
+        probes.answered(edge, 0, now);
         probes.timedOut(edge);
         probes.timedOut(edge);
         probes.missed(edge, connector, now);
-        probes.answered(connector, now);
+        probes.answered(connector, 0, now);
 
         plan = HOST.plan(EDGE, HOST.joined()).withRemoteEdgesAsPeers();
         step();
@@ -104,7 +104,7 @@ class RemoteEdgePathsTest {
         step();
         assertThat(repliesUntilDirect()).isEqualTo(PathStateMachine.REQUIRED_REPLIES);
         for (int i = 0; i < 10; i++) {
-            probes.answered(HOST.fabricAddress(CONNECTOR), now);
+            probes.answered(HOST.fabricAddress(CONNECTOR), 0, now);
             probes.timedOut(peer().address());
             step();
         }
@@ -115,7 +115,7 @@ class RemoteEdgePathsTest {
     private int repliesUntilDirect() {
         int replies = 0;
         for (; replies < 100 && !logic.usesDirectPath(peer()); replies++) {
-            probes.answered(peer().address(), now);
+            probes.answered(peer().address(), 0, now);
             step();
         }
         return replies;

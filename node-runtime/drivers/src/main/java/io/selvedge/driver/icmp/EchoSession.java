@@ -5,13 +5,19 @@ package io.selvedge.driver.icmp;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.icmp.IcmpPinger.AdaptiveListener;
 import io.selvedge.driver.icmp.IcmpPinger.Echo;
 import io.selvedge.driver.icmp.IcmpPinger.EchoListener;
 import io.selvedge.driver.icmp.IcmpPinger.Series;
 import io.selvedge.model.IpAddress;
+import io.selvedge.paths.RttEstimator;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.SequencedMap;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
@@ -27,12 +33,21 @@ final class EchoSession {
     /** The number of unexpected packets after which other sessions get their turn. */
     private static final int MAX_UNEXPECTED = 16;
 
+    private static final long MAX_WAIT_NANOS = MILLISECONDS.toNanos(RttEstimator.MAX_MILLIS);
+
     private final CommandRunner namespace;
     private final Series series;
     private final EchoListener listener;
 
-    /** The unanswered requests by sequence number, oldest first. */
-    private final SequencedMap<Integer, PendingEcho> pending = new LinkedHashMap<>();
+    /** The requests without a result, by sequence number. */
+    private final Map<Integer, PendingEcho> pending = new HashMap<>();
+
+    /** The requests that were reported as lost and may still be answered, oldest first. */
+    private final SequencedMap<Integer, PendingEcho> overdue = new LinkedHashMap<>();
+
+    /** The pending requests by deadline. Answered requests are removed when they come first. */
+    private final Queue<PendingEcho> deadlines =
+            new PriorityQueue<>((a, b) -> Long.signum(a.deadline() - b.deadline()));
 
     private @Nullable EchoSocket socket;
     private volatile boolean stopped;
@@ -42,7 +57,12 @@ final class EchoSession {
     private long roundAt;
     private long sendAt;
 
-    private record PendingEcho(IpAddress target, long round, long sentAt, long deadline) {}
+    private record PendingEcho(
+            int sequence, IpAddress target, long round, long sentAt, long deadline) {
+        PendingEcho until(long time) {
+            return new PendingEcho(sequence, target, round, sentAt, time);
+        }
+    }
 
     EchoSession(CommandRunner namespace, Series series, int delayMillis, EchoListener listener) {
         this.namespace = namespace;
@@ -59,14 +79,24 @@ final class EchoSession {
 
     /** Returns the time until the next request or timeout. */
     long nanosUntilDue(long now) {
-        long send = round < series.rounds() ? sendAt - now : Long.MAX_VALUE;
-        return Math.min(send, nanosUntilTimeout(now));
+        long next = Long.MAX_VALUE;
+        if (!stopped && round < series.rounds()) {
+            next = sendAt - now;
+        } else if (pending.isEmpty() && !overdue.isEmpty()) {
+            next = overdue.lastEntry().getValue().deadline() - now;
+        }
+        return Math.min(next, nanosUntilTimeout(now));
     }
 
     private long nanosUntilTimeout(long now) {
-        return pending.isEmpty()
-                ? Long.MAX_VALUE
-                : pending.firstEntry().getValue().deadline() - now;
+        while (!deadlines.isEmpty() && !pending.containsKey(deadlines.element().sequence())) {
+            deadlines.remove();
+        }
+        return deadlines.isEmpty() ? Long.MAX_VALUE : deadlines.element().deadline() - now;
+    }
+
+    private boolean isListening() {
+        return !stopped || listener instanceof AdaptiveListener;
     }
 
     /** Reads replies, reports timeouts and sends the requests that are due. */
@@ -76,9 +106,11 @@ final class EchoSession {
         if (socket != null && (readable || nanosUntilTimeout(now) <= 0)) {
             receive(socket);
         }
-        while (!stopped && nanosUntilTimeout(now) <= 0) {
-            var lost = pending.pollFirstEntry().getValue();
-            listener.onEcho(new Echo(lost.target(), lost.round(), Echo.LOST));
+        while (isListening() && nanosUntilTimeout(now) <= 0) {
+            expire(deadlines.remove(), now);
+        }
+        while (!overdue.isEmpty() && now - overdue.firstEntry().getValue().deadline() >= 0) {
+            overdue.pollFirstEntry();
         }
         if (!stopped && round < series.rounds() && now - sendAt >= 0) {
             send(socket == null ? open() : socket, now);
@@ -86,6 +118,21 @@ final class EchoSession {
         if (round == series.rounds() && pending.isEmpty()) {
             end(null);
         }
+    }
+
+    private void expire(PendingEcho request, long now) {
+        if (listener instanceof AdaptiveListener adaptive) {
+            long deadline =
+                    request.sentAt()
+                            + MILLISECONDS.toNanos(adaptive.timeoutMillis(request.target()));
+            if (deadline - now > 0) {
+                deadlines.add(request.until(deadline));
+                return;
+            }
+            overdue.put(request.sequence(), request.until(now + MAX_WAIT_NANOS));
+        }
+        pending.remove(request.sequence());
+        listener.onEcho(new Echo(request.target(), request.round(), Echo.LOST));
     }
 
     private EchoSocket open() throws IOException {
@@ -98,19 +145,26 @@ final class EchoSession {
     }
 
     private void receive(EchoSocket from) {
-        for (int left = pending.size() + MAX_UNEXPECTED; left > 0 && !stopped; left--) {
+        for (int left = pending.size() + MAX_UNEXPECTED; left > 0 && isListening(); left--) {
             var reply = from.receive(MAX_UNEXPECTED);
             if (reply == null) {
                 return;
             }
-            var request = pending.get(reply.sequence());
+            var requests = pending.containsKey(reply.sequence()) ? pending : overdue;
+            var request = requests.get(reply.sequence());
             if (request != null && request.target().equals(reply.from())) {
-                pending.remove(reply.sequence());
+                boolean late = pending.remove(reply.sequence()) == null;
+                overdue.remove(reply.sequence());
                 long elapsed = System.nanoTime() - request.sentAt();
                 // The queueing time is out of range if the system clock was set meanwhile.
                 long queued = reply.queuedNanos();
                 long nanos = queued > 0 && queued < elapsed ? elapsed - queued : elapsed;
-                listener.onEcho(new Echo(request.target(), request.round(), nanos / 1e6));
+                var echo = new Echo(request.target(), request.round(), nanos / 1e6);
+                if (late && listener instanceof AdaptiveListener adaptive) {
+                    adaptive.onLateReply(echo);
+                } else {
+                    listener.onEcho(echo);
+                }
             }
         }
     }
@@ -129,7 +183,9 @@ final class EchoSession {
             long sentAt = System.nanoTime();
             through.send(target, sequence);
             long deadline = System.nanoTime() + MILLISECONDS.toNanos(series.timeoutMillis());
-            pending.put(sequence, new PendingEcho(target, round, sentAt, deadline));
+            var request = new PendingEcho(sequence, target, round, sentAt, deadline);
+            pending.put(sequence, request);
+            deadlines.add(request);
         }
         sendAt = now + MILLISECONDS.toNanos(count);
         if (nextTarget == targets.size()) {
@@ -141,6 +197,10 @@ final class EchoSession {
 
     /** Stops the session and notifies the listener, unless the session has already stopped. */
     void end(@Nullable IOException failure) {
+        if (failure != null) {
+            pending.clear();
+            overdue.clear();
+        }
         if (!stopped) {
             stopped = true;
             listener.onEnd(failure);
@@ -151,9 +211,9 @@ final class EchoSession {
         stopped = true;
     }
 
-    /** Closes the socket if the session has stopped, and returns whether it has. */
+    /** Closes the socket if the session has stopped and awaits no reply, and returns whether so. */
     boolean releaseIfStopped() {
-        boolean release = stopped;
+        boolean release = stopped && (!isListening() || (pending.isEmpty() && overdue.isEmpty()));
         if (release && socket != null) {
             socket.close();
         }

@@ -3,6 +3,7 @@
 package io.selvedge.driver.icmp;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.paths.RttEstimator;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
@@ -72,10 +73,28 @@ public interface IcmpPinger extends Executor {
     }
 
     /**
+     * A listener for paths whose round-trip time is unknown or changes. It also receives the
+     * results of the requests that are outstanding when its series is stopped.
+     */
+    interface AdaptiveListener extends EchoListener {
+        /**
+         * Returns the current timeout for a target, of at most {@link RttEstimator#MAX_MILLIS}. The
+         * timeout of the series is the minimum.
+         */
+        int timeoutMillis(IpAddress target);
+
+        /**
+         * Receives the reply to a request that was reported as lost, if it arrives within {@link
+         * RttEstimator#MAX_MILLIS} of that report. This may happen after {@link #onEnd}.
+         */
+        void onLateReply(Echo echo);
+    }
+
+    /**
      * Starts a series after a delay, without blocking.
      *
      * @return an action that stops the series. If it runs on the pinger's thread, the listener
-     *     receives no further call.
+     *     receives no further call, unless it is an {@link AdaptiveListener}.
      */
     Runnable start(Series series, int delayMillis, EchoListener listener);
 

@@ -16,6 +16,12 @@ class MemoryPingerTest extends PingerContract {
     }
 
     @Override
+    Runnable delayNextReply() {
+        pinger.setRoundTripMillis(1_000);
+        return () -> {};
+    }
+
+    @Override
     IcmpPinger pinger() {
         return pinger;
     }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.driver.icmp.IcmpPinger.Echo;
 import io.selvedge.driver.icmp.IcmpPinger.Series;
 import io.selvedge.model.IpAddress;
+import io.selvedge.paths.RttEstimator;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -29,6 +30,74 @@ abstract class PingerContract {
     static final EchoFormat EMPTY = EchoFormat.of(OWN, 0);
 
     abstract IcmpPinger pinger();
+
+    /** Delays the reply to the next request to {@link #PEER}, at least until the result is run. */
+    abstract Runnable delayNextReply();
+
+    /** Records the calls of a listener. */
+    private record Recorder(int timeoutMillis, List<String> calls)
+            implements IcmpPinger.AdaptiveListener {
+        Recorder(int timeoutMillis) {
+            this(timeoutMillis, new CopyOnWriteArrayList<>());
+        }
+
+        @Override
+        public int timeoutMillis(IpAddress target) {
+            return timeoutMillis;
+        }
+
+        @Override
+        public void onEcho(Echo echo) {
+            calls.add(echo.isAnswered() ? "reply" : "lost");
+        }
+
+        @Override
+        public void onLateReply(Echo echo) {
+            calls.add("late reply");
+        }
+
+        @Override
+        public void onEnd(@Nullable IOException failure) {
+            calls.add("end");
+        }
+    }
+
+    /** Lets 100 ms of the pinger's time pass. */
+    private void pause() throws IOException {
+        pinger().send(new Series(EMPTY, List.of(UNRESPONSIVE), 1, 0, 100));
+    }
+
+    private void awaitCalls(Recorder listener, String... calls) throws IOException {
+        for (int i = 0; i < 300 && listener.calls().size() < calls.length; i++) {
+            pause();
+        }
+        assertThat(listener.calls()).containsExactly(calls);
+    }
+
+    @Test
+    void reportsLateReplyToAdaptiveListenerAfterEnd() throws IOException {
+        var release = delayNextReply();
+        var listener = new Recorder(0);
+        pinger().start(new Series(EMPTY, List.of(PEER), 1, 0, 10), 0, listener);
+        awaitCalls(listener, "lost", "end");
+
+        release.run();
+
+        awaitCalls(listener, "lost", "end", "late reply");
+    }
+
+    @Test
+    void waitsForAdaptiveTimeoutEvenAfterSeriesIsStopped() throws IOException {
+        var release = delayNextReply();
+        var listener = new Recorder(RttEstimator.MAX_MILLIS);
+        var stop = pinger().start(new Series(EMPTY, List.of(PEER), 2, 60_000, 10), 0, listener);
+        pause();
+
+        stop.run();
+        release.run();
+
+        awaitCalls(listener, "reply");
+    }
 
     @ParameterizedTest
     @CsvSource({

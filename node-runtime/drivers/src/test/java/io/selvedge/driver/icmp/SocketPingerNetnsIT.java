@@ -55,6 +55,14 @@ class SocketPingerNetnsIT extends PingerContract {
         peer.close();
     }
 
+    /** The request waits in the kernel until the peer's link-layer address is known. */
+    @Override
+    Runnable delayNextReply() {
+        node.exec("sysctl -q -w net.ipv4.neigh.eth0.mcast_solicit=100");
+        peer.exec("sysctl -q -w net.ipv4.conf.eth0.arp_ignore=8");
+        return () -> node.ip("neighbour replace 192.0.2.2 lladdr 02:00:00:00:00:02 dev eth0");
+    }
+
     @Override
     IcmpPinger pinger() {
         return new SocketPinger(node.commands());

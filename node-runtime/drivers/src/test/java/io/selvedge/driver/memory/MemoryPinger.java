@@ -12,11 +12,10 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BiConsumer;
 
 /**
  * A pinger with a virtual clock, whose listeners and tasks run within {@link #advance}. Replies
- * take one millisecond. Not thread-safe.
+ * take one millisecond by default. Not thread-safe.
  */
 public final class MemoryPinger implements IcmpPinger {
     private final PriorityQueue<TimedTask> tasks =
@@ -25,6 +24,7 @@ public final class MemoryPinger implements IcmpPinger {
     private final Set<IpAddress> responding = new HashSet<>();
     private final Set<IpAddress> missingSources = new HashSet<>();
     private final List<Series> opened = new ArrayList<>();
+    private int roundTripMillis = 1;
     private long now;
     private long order;
 
@@ -43,6 +43,10 @@ public final class MemoryPinger implements IcmpPinger {
     /** Returns the series whose first request has become due. */
     public List<Series> opened() {
         return opened;
+    }
+
+    public void setRoundTripMillis(int millis) {
+        roundTripMillis = millis;
     }
 
     public long nowMillis() {
@@ -67,52 +71,91 @@ public final class MemoryPinger implements IcmpPinger {
 
     @Override
     public Runnable start(Series series, int delayMillis, EchoListener listener) {
-        var stopped = new AtomicBoolean();
-        BiConsumer<Integer, Runnable> after =
-                (millis, task) ->
-                        tasks.add(
-                                new TimedTask(
-                                        now + millis,
-                                        order++,
-                                        () -> {
-                                            if (!stopped.get()) {
-                                                task.run();
-                                            }
-                                        }));
-        after.accept(
-                delayMillis,
-                () -> {
-                    opened.add(series);
-                    if (missingSources.contains(series.format().source())) {
-                        listener.onEnd(new IOException("no address " + series.format().source()));
-                    } else {
-                        round(series, 0, new int[1], after, listener);
-                    }
-                });
-        return () -> stopped.set(true);
+        var session = new Session(series, listener);
+        after(delayMillis, session::open);
+        return () -> session.stopped = true;
     }
 
-    private void round(
-            Series series,
-            long round,
-            int[] results,
-            BiConsumer<Integer, Runnable> after,
-            EchoListener listener) {
-        for (var target : series.targets()) {
-            boolean answered = responding.contains(target);
-            after.accept(
-                    answered ? 1 : series.timeoutMillis(),
-                    () -> {
-                        listener.onEcho(new Echo(target, round, answered ? 1 : Echo.LOST));
-                        if (++results[0] / series.targets().size() == series.rounds()) {
-                            after.accept(0, () -> listener.onEnd(null));
-                        }
-                    });
+    private void after(long millis, Runnable task) {
+        tasks.add(new TimedTask(now + millis, order++, task));
+    }
+
+    private final class Session {
+        private final Series series;
+        private final EchoListener listener;
+        private boolean stopped;
+        private long results;
+
+        Session(Series series, EchoListener listener) {
+            this.series = series;
+            this.listener = listener;
         }
-        if (round + 1 < series.rounds()) {
-            after.accept(
-                    series.periodMillis(),
-                    () -> round(series, round + 1, results, after, listener));
+
+        void open() {
+            if (!stopped) {
+                opened.add(series);
+                if (missingSources.contains(series.format().source())) {
+                    listener.onEnd(new IOException("no address " + series.format().source()));
+                } else {
+                    round(0);
+                }
+            }
+        }
+
+        void round(long round) {
+            if (!stopped) {
+                series.targets().forEach(target -> send(target, round));
+                if (round + 1 < series.rounds()) {
+                    after(series.periodMillis(), () -> round(round + 1));
+                }
+            }
+        }
+
+        void send(IpAddress target, long round) {
+            var reported = new AtomicBoolean();
+            if (responding.contains(target)) {
+                var reply = new Echo(target, round, roundTripMillis);
+                after(
+                        roundTripMillis,
+                        () -> {
+                            if (!reported.getAndSet(true)) {
+                                report(reply);
+                            } else if (listener instanceof AdaptiveListener adaptive) {
+                                adaptive.onLateReply(reply);
+                            }
+                        });
+            }
+            long sentAt = now;
+            after(
+                    series.timeoutMillis(),
+                    () -> expire(new Echo(target, round, Echo.LOST), sentAt, reported));
+        }
+
+        void expire(Echo lost, long sentAt, AtomicBoolean reported) {
+            long left =
+                    listener instanceof AdaptiveListener adaptive
+                            ? sentAt + adaptive.timeoutMillis(lost.target()) - now
+                            : 0;
+            if (left > 0) {
+                after(left, () -> expire(lost, sentAt, reported));
+            } else if (!reported.getAndSet(true)) {
+                report(lost);
+            }
+        }
+
+        void report(Echo echo) {
+            if (!stopped || listener instanceof AdaptiveListener) {
+                listener.onEcho(echo);
+            }
+            if (++results / series.targets().size() == series.rounds()) {
+                after(
+                        0,
+                        () -> {
+                            if (!stopped) {
+                                listener.onEnd(null);
+                            }
+                        });
+            }
         }
     }
 

@@ -8,6 +8,7 @@ import io.selvedge.driver.icmp.IcmpPinger.Series;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.ClusterProbe;
 import io.selvedge.paths.HealthProbeHistory;
+import io.selvedge.paths.RttEstimator;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -67,6 +68,7 @@ public final class IcmpProber implements Prober {
     private SortedSet<IpAddress> watched = new TreeSet<>();
     private SortedSet<IpAddress> alwaysProbed = new TreeSet<>();
     private final Set<IpAddress> answering = new HashSet<>();
+    private final Map<IpAddress, RttEstimator> roundTrips = new HashMap<>();
 
     /** The number of lost probes for each address since its last reply. */
     private final Map<IpAddress, Integer> lost = new HashMap<>();
@@ -75,12 +77,13 @@ public final class IcmpProber implements Prober {
     private final Map<IpAddress, Integer> answers = new HashMap<>();
     private final Set<IpAddress> extended = new HashSet<>();
     private Runnable stopSeries = () -> {};
+    private @Nullable SeriesListener current;
     private boolean failing;
 
     /** Whether fast mode has started since the current series was chosen. */
     private volatile boolean woken;
 
-    /** The purpose of a prober, which determines its normal probe interval and timeout. */
+    /** The purpose of a prober, which determines its normal probe interval and shortest timeout. */
     public enum Purpose {
         /** Checks that a tunnel is still healthy. Traffic is lost until a failure is detected. */
         PATH(2_000, 250),
@@ -140,7 +143,7 @@ public final class IcmpProber implements Prober {
             answered(address);
         }
 
-        /** Reports that a probe to the address timed out. */
+        /** Reports that a probe to the address timed out. Its reply may still be reported. */
         default void missed(IpAddress address) {}
     }
 
@@ -212,6 +215,7 @@ public final class IcmpProber implements Prober {
         suspects.addAll(added);
         suspects.retainAll(watched);
         answering.retainAll(watched);
+        roundTrips.keySet().retainAll(watched);
         lost.clear();
         answers.clear();
         extended.clear();
@@ -224,6 +228,7 @@ public final class IcmpProber implements Prober {
     /** Replaces the current series by the one that the targets and the probe rate require. */
     private void restart(int delayMillis) {
         stopSeries.run();
+        current = null;
         if (!probeRate.isFast() && suspects.stream().anyMatch(this::isUndecided)) {
             probeRate.startFastMode();
         }
@@ -233,7 +238,8 @@ public final class IcmpProber implements Prober {
             int period = fastMillis();
             int timeout = purpose.fastTimeoutMillis(period);
             var burst = new Series(format, fast, ProbeRate.BURST_PROBES, period, timeout);
-            stopSeries = pinger.start(burst, failing ? delayMillis : 0, new SeriesListener(true));
+            current = new SeriesListener(true);
+            stopSeries = pinger.start(burst, failing ? delayMillis : 0, current);
             return;
         }
         suspects.clear();
@@ -247,7 +253,8 @@ public final class IcmpProber implements Prober {
                             purpose.roundsPerFlow(),
                             purpose.periodMillis,
                             purpose.timeoutMillis);
-            stopSeries = pinger.start(series, delayMillis, new SeriesListener(false));
+            current = new SeriesListener(false);
+            stopSeries = pinger.start(series, delayMillis, current);
         }
     }
 
@@ -289,6 +296,7 @@ public final class IcmpProber implements Prober {
     }
 
     private void answered(IpAddress address, double millis) {
+        roundTrips.computeIfAbsent(address, _ -> new RttEstimator()).addSample(millis);
         answering.add(address);
         listener.answered(address, millis);
         if (lost.remove(address) != null) {
@@ -312,8 +320,8 @@ public final class IcmpProber implements Prober {
         }
     }
 
-    /** Receives the results of the current series. */
-    private final class SeriesListener implements IcmpPinger.EchoListener {
+    /** Receives the results of one series. */
+    private final class SeriesListener implements IcmpPinger.AdaptiveListener {
         private final boolean fast;
 
         SeriesListener(boolean fast) {
@@ -328,15 +336,30 @@ public final class IcmpProber implements Prober {
          */
         @Override
         public void onEcho(IcmpPinger.Echo echo) {
-            failing = false;
+            boolean isCurrent = equals(current);
+            failing &= !isCurrent;
             if (echo.isAnswered()) {
-                answered(echo.target(), echo.millis());
-            } else {
+                onLateReply(echo);
+            } else if (isCurrent || lost.containsKey(echo.target())) {
+                // The losses of an earlier series are outdated once the address has replied again.
                 missed(echo.target());
             }
-            if (fast != (probeRate.isFast() && (fast || !fastTargets().isEmpty()))) {
+            if (isCurrent && fast != (probeRate.isFast() && (fast || !fastTargets().isEmpty()))) {
                 restart(0);
             }
+        }
+
+        @Override
+        public void onLateReply(IcmpPinger.Echo echo) {
+            if (watched.contains(echo.target())) {
+                answered(echo.target(), echo.millis());
+            }
+        }
+
+        @Override
+        public int timeoutMillis(IpAddress target) {
+            var estimator = roundTrips.get(target);
+            return estimator == null ? 0 : estimator.timeoutMillis();
         }
 
         @Override

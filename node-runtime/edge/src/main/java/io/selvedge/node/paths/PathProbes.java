@@ -206,10 +206,10 @@ final class PathProbes implements AutoCloseable {
     }
 
     /** Records a path probe reply and returns whether it may change a path. */
-    private boolean answered(IpAddress address) {
+    private boolean answered(IpAddress address, long roundTrip) {
         long now = millis.getAsLong();
         repliesThisTick++;
-        log.answered(address, now);
+        log.answered(address, roundTrip, now);
         return plan != null && logic.mayChangePath(plan, address, now);
     }
 
@@ -231,7 +231,12 @@ final class PathProbes implements AutoCloseable {
     private final class PathListener implements IcmpProber.Listener {
         @Override
         public void answered(IpAddress address) {
-            mailbox.accept(() -> PathProbes.this.answered(address));
+            answered(address, 0);
+        }
+
+        @Override
+        public void answered(IpAddress address, double roundTrip) {
+            mailbox.accept(() -> PathProbes.this.answered(address, (long) roundTrip));
         }
 
         @Override

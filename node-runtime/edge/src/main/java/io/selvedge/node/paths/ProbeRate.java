@@ -3,6 +3,7 @@
 package io.selvedge.node.paths;
 
 import io.selvedge.model.Backoff;
+import io.selvedge.paths.liveness.ProbeLog;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
@@ -18,7 +19,7 @@ public final class ProbeRate {
      * The interval between two probes of an address in fast mode. An overloaded host uses at least
      * {@link #PERIOD_MILLIS_BUSY}.
      */
-    private static final int PERIOD_MILLIS = 80;
+    private static final int PERIOD_MILLIS = ProbeLog.MIN_PROBE_GAP_MILLIS;
 
     private static final int PERIOD_MILLIS_BUSY = 400;
 

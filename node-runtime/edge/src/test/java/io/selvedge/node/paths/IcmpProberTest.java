@@ -7,11 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.driver.memory.MemoryPinger;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.paths.IcmpProber.Purpose;
+import io.selvedge.paths.HealthProbeHistory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the probe rates of {@link IcmpProber} with a virtual clock. */
 class IcmpProberTest {
@@ -116,7 +119,7 @@ class IcmpProberTest {
 
         pinger.advance(ProbeRate.FAST_MODE_MILLIS - 1_470 + 100);
 
-        assertThat(losses).hasSize(1);
+        assertThat(losses).containsExactly(2_020L, 2_100L);
         assertThat(rate.isFast()).isTrue();
     }
 
@@ -139,6 +142,39 @@ class IcmpProberTest {
         pinger.missingSources().clear();
         pinger.advance(1_000);
         assertThat(replies).isNotEmpty();
+        assertThat(losses).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource(Purpose.class)
+    void followsSuddenRiseOfRoundTripAndStillDetectsOutage(Purpose purpose) {
+        idle(purpose, PEERS);
+
+        pinger.setRoundTripMillis(3_000);
+        pinger.advance(30_000);
+        losses.clear();
+        replies.clear();
+        pinger.advance(60_000);
+        assertThat(losses).isEmpty();
+        assertThat(replies).hasSizeGreaterThan(2);
+        assertThat(rate.isFast()).isFalse();
+
+        pinger.responding().clear();
+        pinger.advance(30_000);
+        assertThat(losses).hasSizeGreaterThanOrEqualTo(HealthProbeHistory.DOWN_THRESHOLD);
+    }
+
+    @Test
+    void ignoresLossesOfEarlierSeriesAfterRecovery() {
+        var prober = open(Purpose.HEALTH);
+        pinger.responding().clear();
+        prober.watch(PEERS, new TreeSet<>());
+        pinger.advance(400);
+
+        pinger.responding().add(PEER);
+        prober.watch(PEERS, PEERS);
+        pinger.advance(10_000);
+
         assertThat(losses).isEmpty();
     }
 
