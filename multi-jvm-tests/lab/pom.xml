@@ -17,6 +17,7 @@
 
   <dependencies>
     <dependency><groupId>io.selvedge</groupId><artifactId>cloud</artifactId></dependency>
+    <dependency><groupId>io.selvedge</groupId><artifactId>simulator</artifactId></dependency>
     <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><scope>test</scope></dependency>
   </dependencies>
 

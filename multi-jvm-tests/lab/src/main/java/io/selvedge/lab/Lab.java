@@ -211,6 +211,10 @@ public final class Lab {
         return new KubeletFaults(paths, this, node);
     }
 
+    public LabLinks links() {
+        return new LabLinks(paths, topology);
+    }
+
     /** Returns the fault injector that restarts the lab's pods and reboots its hosts. */
     public LabFaultInjector faultInjector() {
         return new LabFaultInjector(paths, this);

@@ -3,11 +3,13 @@
 package io.selvedge.lab;
 
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.sim.link.LinkProfile;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
@@ -102,9 +104,17 @@ final class LabBuilder {
                         .formatted(counters.read().size()));
     }
 
-    /** Starts the API server, if the lab has one, and the nodes. The network must exist. */
+    /** Shapes the links, and starts any API server and the nodes. The network must exist. */
     void start(Lab lab, Consumer<Lab> beforeInstall) {
         var fabric = lab.fabric();
+        var links = new TreeMap<String, LinkProfile>();
+        topology.sites().forEach(site -> links.put(site.name(), site.link()));
+        topology.nodes().forEach(node -> links.put(node.name() + "/eth0", node.link()));
+        links.values().removeIf(LinkProfile.NONE::equals);
+        links.forEach(lab.links()::shape);
+        if (!links.isEmpty()) {
+            progress.print("shaped these links: " + LabStatus.formatLinks(lab.links().profiles()));
+        }
         if (source.isKubernetes()) {
             LabKubernetes.up(
                     paths, fabric.authority(), source == LabNodeConfigWriter.IntentMode.KUBELETS);

@@ -36,6 +36,7 @@ import picocli.CommandLine.Spec;
             LabPodCommand.class,
             LabFaultCommands.Restart.class,
             LabFaultCommands.Reboot.class,
+            LabFaultCommands.Shape.class,
             LabFaultCommands.Kubelet.class
         },
         description = "Run a test fabric in network namespaces on this host. Requires root.",

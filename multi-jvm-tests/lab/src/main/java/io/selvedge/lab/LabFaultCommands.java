@@ -3,6 +3,9 @@
 package io.selvedge.lab;
 
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.sim.link.LinkProfile;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -11,8 +14,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
 /**
- * The {@code selvedge lab} subcommands that restart pods and reboot hosts through {@link
- * LabFaultInjector}, and that disturb kubelets through {@link KubeletFaults}.
+ * The {@code selvedge lab} subcommands that shape links, that restart pods and reboot hosts through
+ * {@link LabFaultInjector}, and that disturb kubelets through {@link KubeletFaults}.
  */
 final class LabFaultCommands {
     private LabFaultCommands() {}
@@ -49,6 +52,52 @@ final class LabFaultCommands {
                     "restarted pod %s with address %s".formatted(pod, lab.podAddress(pod)),
                     "to check whether a node has seen the change: selvedge service"
                             + " NAME --from NODE");
+        }
+    }
+
+    /** Implements {@code selvedge lab shape}, which makes a link slow or lossy. */
+    @Command(
+            name = "shape",
+            description = "Add delay, loss, a rate limit or stalls to the link of a site or node.",
+            footer = {
+                "  selvedge lab shape plant-a satellite",
+                "  selvedge lab shape edge1 4g loss=10%% burst=4",
+                "  selvedge lab shape plant-a none"
+            })
+    static final class Shape implements Callable<Integer> {
+        @ParentCommand private LabCommand parent = new LabCommand();
+
+        @Parameters(
+                index = "0",
+                paramLabel = "LINK",
+                description =
+                        "SITE for the site's link to the WAN, NODE for the node's link to its LAN, or NODE/DEVICE.")
+        private String link = "";
+
+        @Parameters(
+                index = "1..*",
+                arity = "1..*",
+                paramLabel = "PROFILE",
+                description = {
+                    "One of 4g, poor-4g, satellite, congested, lossy and none, or settings, or both.",
+                    "The settings are delay, jitter, loss, burst, rate, queue and stall."
+                })
+        private List<String> words = new ArrayList<>();
+
+        @Override
+        public Integer call() {
+            LinkProfile profile;
+            try {
+                profile = LinkProfile.parse(String.join(" ", words));
+            } catch (IllegalArgumentException invalid) {
+                throw new LabException(ExitCode.USAGE, String.valueOf(invalid.getMessage()));
+            }
+            parent.lab().links().shape(link, profile);
+            return profile.equals(LinkProfile.NONE)
+                    ? parent.printSummary("the link of %s is not shaped".formatted(link))
+                    : parent.printSummary(
+                            "shaped the link of %s in both directions: %s".formatted(link, profile),
+                            "to undo this: selvedge lab shape %s none".formatted(link));
         }
     }
 

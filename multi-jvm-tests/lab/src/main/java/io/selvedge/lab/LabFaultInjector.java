@@ -106,6 +106,7 @@ public final class LabFaultInjector {
      */
     public void powerOnWithoutNode(String node, boolean newAddresses) {
         new LabNetwork(paths, lab.topology()).attach(lab.host(node));
+        lab.links().restore(node);
         paths.netns(node)
                 .runOrThrow(
                         "sh",

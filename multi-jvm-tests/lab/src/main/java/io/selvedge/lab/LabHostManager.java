@@ -141,6 +141,7 @@ final class LabHostManager {
                 lab.heal(cut);
             }
         }
+        lab.links().remove(name);
         lab.powerOff(node);
         var authority = lab.fabric().authority();
         new NodeEnrollment(

@@ -12,6 +12,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PodIdentity.NamedPort;
 import io.selvedge.model.TransportProtocol;
+import io.selvedge.sim.link.LinkProfile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -105,15 +106,17 @@ final class LabManifestParser {
     }
 
     private void site(YamlField entry) {
-        allowOnly(entry, Set.of("name", "nat", "subnet"));
+        allowOnly(entry, Set.of("name", "nat", "subnet", "link"));
         var name = tryParse(() -> name(entry.get("name", "name: plant-a")));
         var nat = tryParse(() -> nat(entry.find("nat")));
         var subnet = tryParse(() -> subnet(entry.get("subnet", "subnet: 192.168.1.0/24")));
-        if (name == null || subnet == null) {
+        var link = tryParse(() -> link(entry.find("link")));
+        if (name == null || subnet == null || link == null) {
             return;
         }
         var site =
-                new LabTopology.Site(name, Objects.requireNonNullElse(nat, NatType.NONE), subnet);
+                new LabTopology.Site(
+                        name, Objects.requireNonNullElse(nat, NatType.NONE), subnet, link);
         for (var other : sites) {
             if (other.name().equals(name)) {
                 problem(
@@ -147,11 +150,12 @@ final class LabManifestParser {
     }
 
     private void node(YamlField entry) {
-        allowOnly(entry, Set.of("name", "site", "address"));
+        allowOnly(entry, Set.of("name", "site", "address", "link"));
         var name = tryParse(() -> name(entry.get("name", "name: edge1")));
         var site = tryParse(() -> name(entry.get("site", "site: plant-a")));
         var address = tryParse(() -> address(entry.get("address", "address: 192.168.1.2")));
-        if (name == null || site == null || address == null) {
+        var link = tryParse(() -> link(entry.find("link")));
+        if (name == null || site == null || address == null || link == null) {
             return;
         }
         requireUnusedName(entry, name);
@@ -192,7 +196,7 @@ final class LabManifestParser {
                         "rename the site");
             }
         }
-        nodes.add(new LabTopology.Node(name, site, address));
+        nodes.add(new LabTopology.Node(name, site, address, link));
     }
 
     private void pod(YamlField entry) {
@@ -293,17 +297,27 @@ final class LabManifestParser {
         for (var site : topology.sites()) {
             sites.add(
                     Map.of(
-                            "name", site.name(),
-                            "nat", site.natType().toString(),
-                            "subnet", site.subnet().toString()));
+                            "name",
+                            site.name(),
+                            "nat",
+                            site.natType().toString(),
+                            "subnet",
+                            site.subnet().toString(),
+                            "link",
+                            site.link().toString()));
         }
         var nodes = new ArrayList<Map<String, Object>>();
         for (var node : topology.nodes()) {
             nodes.add(
                     Map.of(
-                            "name", node.name(),
-                            "site", node.site(),
-                            "address", node.address().toString()));
+                            "name",
+                            node.name(),
+                            "site",
+                            node.site(),
+                            "address",
+                            node.address().toString(),
+                            "link",
+                            node.link().toString()));
         }
         var pods = new ArrayList<Map<String, Object>>();
         for (var pod : topology.pods()) {
@@ -361,6 +375,15 @@ final class LabManifestParser {
         throw field.fault(
                 "'%s' is not a valid NAT type".formatted(value),
                 "use one of " + List.of(NatType.values()));
+    }
+
+    private static LinkProfile link(@Nullable YamlField field) throws ManifestException {
+        try {
+            return field == null ? LinkProfile.NONE : LinkProfile.parse(field.text());
+        } catch (IllegalArgumentException invalid) {
+            var parts = String.valueOf(invalid.getMessage()).split("; (?=[^;]*$)", 2);
+            throw Objects.requireNonNull(field).fault(parts[0], parts[1]);
+        }
     }
 
     private static List<YamlField> items(@Nullable YamlField list) throws ManifestException {

@@ -128,6 +128,11 @@ record LabPaths(Path base, String lab) {
         return whole().root().resolve("cuts");
     }
 
+    /** Returns the directory that contains the profile of each shaped link. */
+    Path links() {
+        return root().resolve("links");
+    }
+
     Path intent() {
         return root().resolve("intent");
     }

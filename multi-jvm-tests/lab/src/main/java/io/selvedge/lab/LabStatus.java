@@ -3,11 +3,13 @@
 package io.selvedge.lab;
 
 import io.selvedge.cli.support.TextTable;
+import io.selvedge.sim.link.LinkProfile;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +26,7 @@ public record LabStatus(
         Map<String, @Nullable NodeStatusReply> nodes,
         SortedMap<String, String> pods,
         SortedSet<NetworkPartition> cuts,
+        SortedMap<String, LinkProfile> links,
         long clearTextPackets) {
 
     static LabStatus of(Lab lab) {
@@ -33,6 +36,7 @@ public record LabStatus(
                 lab.statuses(),
                 lab.podAddresses(),
                 lab.cuts(),
+                lab.links().profiles(),
                 ClearTextCounters.total(lab.counters().read()));
     }
 
@@ -46,6 +50,9 @@ public record LabStatus(
         all.put("nodes", documents);
         all.put("pods", pods);
         all.put("cuts", cuts.stream().map(NetworkPartition::toString).toList());
+        var profiles = new TreeMap<String, String>();
+        links.forEach((link, profile) -> profiles.put(link, profile.toString()));
+        all.put("links", profiles);
         all.put("clearTextPackets", clearTextPackets);
         return all;
     }
@@ -92,7 +99,8 @@ public record LabStatus(
                 + (pods.isEmpty() ? "" : "\n" + addresses + "\n")
                 + faults()
                 + (allHealthy ? "" : counts("messages rejected", NodeStatusReply::rejections))
-                + (allHealthy ? "" : counts("packets dropped", NodeStatusReply::drops));
+                + (allHealthy ? "" : counts("packets dropped", NodeStatusReply::drops))
+                + (links.isEmpty() ? "" : "shaped links: " + formatLinks(links) + "\n");
     }
 
     /** Formats the network cuts and clear-text packets, which all clusters of a lab share. */
@@ -101,6 +109,12 @@ public record LabStatus(
                 + "clear-text packets: "
                 + clearTextPackets
                 + "\n";
+    }
+
+    static String formatLinks(SortedMap<String, LinkProfile> links) {
+        return links.entrySet().stream()
+                .map(each -> each.getKey() + " " + each.getValue())
+                .collect(Collectors.joining("; "));
     }
 
     static String formatCuts(SortedSet<NetworkPartition> cuts) {

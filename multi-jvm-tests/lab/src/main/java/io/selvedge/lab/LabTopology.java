@@ -6,6 +6,7 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PodIdentity.NamedPort;
+import io.selvedge.sim.link.LinkProfile;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -41,8 +42,13 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
      * A lab site, which consists of a LAN and its gateway.
      *
      * @param natType the type of NAT that the gateway performs, if any
+     * @param link the initial profile of the link between the gateway and the WAN
      */
-    public record Site(String name, NatType natType, Cidr subnet) {
+    public record Site(String name, NatType natType, Cidr subnet, LinkProfile link) {
+        public Site(String name, NatType natType, Cidr subnet) {
+            this(name, natType, subnet, LinkProfile.NONE);
+        }
+
         /** Returns whether the site is behind NAT. Otherwise its subnet is publicly routed. */
         public boolean nat() {
             return natType != NatType.NONE;
@@ -66,8 +72,16 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
         }
     }
 
-    /** A lab host on the LAN of a site. */
-    public record Node(String name, String site, IpAddress address) {}
+    /**
+     * A lab host on the LAN of a site.
+     *
+     * @param link the initial profile of the link between the host and the LAN
+     */
+    public record Node(String name, String site, IpAddress address, LinkProfile link) {
+        public Node(String name, String site, IpAddress address) {
+            this(name, site, address, LinkProfile.NONE);
+        }
+    }
 
     /**
      * A test pod and the lab node that it runs on.

@@ -48,7 +48,7 @@ record NetworkPartitionRules(SortedMap<String, String> scripts) {
         }
     }
 
-    private static void requireKnown(LabTopology topology, String name) {
+    static void requireKnown(LabTopology topology, String name) {
         if (!topology.hasNode(name) && !topology.hasSite(name)) {
             throw new LabException(
                     ExitCode.NOT_FOUND,

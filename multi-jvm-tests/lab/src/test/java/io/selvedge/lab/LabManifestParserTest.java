@@ -67,6 +67,30 @@ class LabManifestParserTest {
     }
 
     @Test
+    void readsLinkProfiles() throws IOException {
+        var document =
+                """
+                apiVersion: selvedge.io/v1alpha1
+                kind: Lab
+                spec:
+                  sites: [{ name: a, subnet: 192.168.1.0/24, link: satellite }]
+                  nodes: [{ name: edge1, site: a, address: 192.168.1.2, link: 4g loss=10% }]
+                """;
+        write(document);
+        var topology = LabManifests.read(directory).topology();
+        assertThat(topology.site("a").link()).hasToString("satellite");
+        assertThat(topology.node("edge1").link()).hasToString("4g loss=10%");
+        write(LabManifestParser.text("demo", topology));
+        assertThat(LabManifests.read(directory).topology()).isEqualTo(topology);
+
+        write(document.replace("satellite", "5g").replace("10%", "10"));
+        assertThatThrownBy(() -> LabManifests.read(directory).topology())
+                .hasMessageContaining("spec.sites[0].link: unknown link profile '5g'")
+                .hasMessageContaining("spec.nodes[0].link: invalid link setting 'loss=10'")
+                .hasMessageContaining("use a percentage");
+    }
+
+    @Test
     void reportsEveryErrorWithLineFieldAndFix() throws IOException {
         write(
                 """

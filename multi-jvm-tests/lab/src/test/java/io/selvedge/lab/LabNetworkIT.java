@@ -3,9 +3,17 @@
 package io.selvedge.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.selvedge.sim.link.LinkProfile;
 import io.selvedge.testkit.FixtureResetExtension;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -22,24 +30,26 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class LabNetworkIT {
     private static final LabPaths PATHS = new LabPaths("labnetit");
     private static final LabNetwork NETWORK = new LabNetwork(PATHS, LabFixtures.demo());
+    private static final LabLinks LINKS = new LabLinks(PATHS, LabFixtures.demo());
     private static final ClearTextCounters COUNTERS =
             new ClearTextCounters(PATHS, LabFixtures.demo(), LabFixtures.protectedCidrs());
 
     @BeforeAll
     static void up() {
-        LabNetwork.down(PATHS);
+        Lab.down(PATHS);
         NETWORK.up();
         COUNTERS.install();
     }
 
     @AfterAll
     static void down() {
-        LabNetwork.down(PATHS);
+        Lab.down(PATHS);
         assertThat(Netns.startingWith(PATHS.namespacePrefix())).isEmpty();
     }
 
     @AfterEach
     void heal() {
+        LINKS.profiles().keySet().forEach(link -> LINKS.shape(link, LinkProfile.NONE));
         NETWORK.applyCuts(List.of());
     }
 
@@ -84,6 +94,77 @@ class LabNetworkIT {
         assertThat(pingSucceeds("edge1", "192.168.50.12")).isFalse();
         assertThat(pingSucceeds("edge2", "192.168.50.1")).as("to its own gateway").isFalse();
         assertThat(pingSucceeds("edge1", "10.99.4.2")).isTrue();
+    }
+
+    @Test
+    void shapesLinkOfSiteUntilProfileIsRemoved() {
+        LINKS.shape("plant-a", LinkProfile.parse("delay=150ms"));
+        assertThat(roundTripMillis("edge1", "10.99.1.2")).isBetween(300.0, 450.0);
+        assertThat(roundTripMillis("edge1", "192.168.50.12")).isLessThan(150);
+        assertThat(roundTripMillis("edge3", "10.99.1.2")).isLessThan(150);
+
+        LINKS.shape("plant-a", LinkProfile.parse("loss=100%"));
+        assertThat(pingSucceeds("edge1", "10.99.1.2")).isFalse();
+
+        LINKS.shape("plant-a", LinkProfile.parse("4g"));
+        NETWORK.applyCuts(List.of(NetworkPartition.of("plant-a", "cloud")));
+        assertThat(pingSucceeds("edge1", "10.99.1.2")).as("cuts still apply").isFalse();
+        NETWORK.applyCuts(List.of());
+
+        LINKS.shape("plant-a", LinkProfile.NONE);
+        assertThat(roundTripMillis("edge1", "10.99.1.2")).isLessThan(30);
+        assertThat(LINKS.profiles()).isEmpty();
+        assertThat(Await.until(Duration.ofSeconds(10), () -> PATHS.netns("wan").pids().isEmpty()))
+                .as("the shaper exits")
+                .isTrue();
+    }
+
+    @Test
+    void shapesLinkOfNodeAlsoAfterReboot() {
+        LINKS.shape("edge2", LinkProfile.parse("delay=100ms"));
+        assertThat(roundTripMillis("edge1", "192.168.50.12")).isBetween(200.0, 300.0);
+
+        var node = LabFixtures.demo().node("edge2");
+        NETWORK.detach(node);
+        LabNetwork.destroy(List.of(PATHS.netns("edge2")));
+        NETWORK.attach(node);
+        LINKS.restore("edge2");
+
+        assertThat(roundTripMillis("edge2", "10.99.1.2")).isBetween(200.0, 300.0);
+        assertThat(roundTripMillis("edge1", "10.99.1.2")).isLessThan(100);
+        assertThatThrownBy(() -> LINKS.shape("edge2/wwan0", LinkProfile.parse("4g")))
+                .hasMessageContaining("link 'edge2/wwan0' not found");
+    }
+
+    /** The sender's kernel passes large segments without checksums to the shaper. */
+    @Test
+    void limitsRateOfTcp() throws IOException {
+        LINKS.shape("edge4", LinkProfile.parse("rate=8mbit"));
+        try (var server = PATHS.netns("cloud1").inside(() -> new ServerSocket(9_000));
+                var client =
+                        PATHS.netns("edge4")
+                                .inside(() ->
+                                        new Socket(InetAddress.ofLiteral("10.99.1.2"), 9_000));
+                var accepted = server.accept()) {
+            long start = System.nanoTime();
+            var sent =
+                    new FutureTask<Void>(() -> {
+                        client.getOutputStream().write(new byte[2_000_000]);
+                        return null;
+                    });
+            Thread.ofPlatform().start(sent);
+            accepted.setSoTimeout(30_000);
+
+            assertThat(accepted.getInputStream().readNBytes(2_000_000)).hasSize(2_000_000);
+            assertThat(Duration.ofNanos(System.nanoTime() - start))
+                    .isGreaterThan(Duration.ofSeconds(2));
+        }
+    }
+
+    /** Returns the shortest of five round trips. */
+    private static double roundTripMillis(String from, String to) {
+        var output = PATHS.netns(from).runOrThrow("ping", "-nq", "-c5", "-i0.2", "-w20", to);
+        return Double.parseDouble(output.replaceAll("(?s).* = ([0-9.]+)/.*", "$1"));
     }
 
     @Test

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.node.testing.JsonSchemas;
+import io.selvedge.sim.link.LinkProfile;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -51,12 +52,14 @@ class StatusSchemaTest {
                                 List.of(
                                         NetworkPartition.of("cloud", null),
                                         NetworkPartition.of("edge1", "edge4"))),
+                        new TreeMap<>(Map.of("plant-a", LinkProfile.parse("4g loss=10%"))),
                         0);
         assertThat(
                         JsonSchemas.violations(
                                 "status.schema.json", OutputOption.json(status.document())))
                 .isEmpty();
         assertThat(status.table())
+                .contains("shaped links: plant-a 4g loss=10%")
                 .contains("edge9  edge   plant-a  100.71.0.19  unknown")
                 .contains("edge2 lan, edge4 down")
                 .contains("edge1 to edge4: dropped by chain FORWARD\n")
@@ -78,7 +81,16 @@ class StatusSchemaTest {
         var healthy = NODE.replace("\"health\": \"degraded\"", "\"health\": \"healthy\"");
         var nodes = new LinkedHashMap<String, @Nullable NodeStatusReply>();
         nodes.put("edge1", NodeStatusReply.of(JSON.std.mapFrom(healthy)));
-        assertThat(new LabStatus("lab", fabric, nodes, new TreeMap<>(), new TreeSet<>(), 0).table())
+        assertThat(
+                        new LabStatus(
+                                        "lab",
+                                        fabric,
+                                        nodes,
+                                        new TreeMap<>(),
+                                        new TreeSet<>(),
+                                        new TreeMap<>(),
+                                        0)
+                                .table())
                 .doesNotContain("rejected", "dropped by edge1");
     }
 

@@ -73,6 +73,11 @@ public final class ChaosCommand implements Callable<Integer> {
     private boolean networkPolicy;
 
     @Option(
+            names = "--weak-links",
+            description = "Switch the link of each edge site between the profiles of 'lab shape'.")
+    private boolean weakLinks;
+
+    @Option(
             names = "--report",
             paramLabel = "FILE",
             description = "Write the failure report to this file (default: chaos-SEED.md).")
@@ -103,7 +108,14 @@ public final class ChaosCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "invalid --seeds value '" + seeds + "': FROM must not be greater than TO");
         }
-        var sweep = new MultiSeedSimulation(generator(), from, to, this::print, () -> false);
+        var generator = generator();
+        var sweep =
+                new MultiSeedSimulation(
+                        weakLinks ? each -> generator.apply(each).withWeakLinks() : generator,
+                        from,
+                        to,
+                        this::print,
+                        () -> false);
         var failed = sweep.run();
         if (failed == null) {
             var out = spec.commandLine().getOut();

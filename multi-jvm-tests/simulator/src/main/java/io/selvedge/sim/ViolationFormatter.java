@@ -41,6 +41,7 @@ public final class ViolationFormatter {
                         + seed
                         + (scenario.clusterCount() > 1 ? " --cluster-set" : "")
                         + (scenario.hasPolicies() ? " --network-policy" : "")
+                        + (scenario.hasWeakLinks() ? " --weak-links" : "")
                         + " --shrink");
         lines.add("");
         lines.add(

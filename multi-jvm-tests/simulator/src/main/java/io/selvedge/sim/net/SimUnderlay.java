@@ -3,9 +3,12 @@
 package io.selvedge.sim.net;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.sim.link.LinkProfile;
+import io.selvedge.sim.link.LinkQueue;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +25,7 @@ public final class SimUnderlay {
     private final Map<IpAddress, Integer> byAddress = new HashMap<>();
     private final TreeMap<Integer, SimNat> nats = new TreeMap<>();
     private final Map<IpAddress, Integer> natSites = new HashMap<>();
+    private final Map<Integer, Uplink> uplinks = new HashMap<>();
     private LinkFaults faults = LinkFaults.NONE;
     private Receiver receiver = (_, _, _, _, _) -> {};
 
@@ -30,6 +34,9 @@ public final class SimUnderlay {
     public interface Receiver {
         void arrive(int node, int port, UdpEndpoint from, Object payload, boolean corrupt);
     }
+
+    /** The link between a site and the WAN. */
+    private record Uplink(LinkProfile profile, LinkQueue up, LinkQueue down) {}
 
     /** The site and current underlay address of a simulated node. */
     private static final class Location {
@@ -64,6 +71,54 @@ public final class SimUnderlay {
     /** Sets the impairments of all links from now on. */
     public void faults(LinkFaults newFaults) {
         faults = newFaults;
+    }
+
+    /** Sets the profile of a site's link to the WAN, which applies in addition to the faults. */
+    public void shape(int site, LinkProfile profile) {
+        var known = uplinks.get(site);
+        uplinks.put(
+                site,
+                known == null
+                        ? new Uplink(
+                                profile,
+                                new LinkQueue(site, seed * 31 + site),
+                                new LinkQueue(site, ~(seed * 31 + site)))
+                        : new Uplink(profile, known.up(), known.down()));
+    }
+
+    /** Returns whether the packets between two nodes pass a shaped link. */
+    public boolean isShaped(int from, int to) {
+        return siteOf(from) != siteOf(to)
+                && (uplinks.containsKey(siteOf(from)) || uplinks.containsKey(siteOf(to)));
+    }
+
+    /**
+     * Runs a task when a packet has passed the shaped links between two nodes, or never if the
+     * packet is lost. Runs it immediately if there is no such link.
+     */
+    public void traverse(int from, int to, int bytes, Runnable arrived) {
+        if (isShaped(from, to)) {
+            traverse(
+                    siteOf(from),
+                    Uplink::up,
+                    bytes,
+                    () -> traverse(siteOf(to), Uplink::down, bytes, arrived));
+        } else {
+            arrived.run();
+        }
+    }
+
+    private void traverse(
+            int site, Function<Uplink, LinkQueue> direction, int bytes, Runnable arrived) {
+        var uplink = uplinks.get(site);
+        long now = timeline.now();
+        double due =
+                uplink == null
+                        ? now
+                        : direction.apply(uplink).send(uplink.profile(), bytes, (double) now);
+        if (due != LinkQueue.LOST) {
+            timeline.at((long) Math.ceil(due), arrived);
+        }
     }
 
     /** Puts a site behind a NAT gateway. Call this method before attaching nodes to the site. */
@@ -118,7 +173,9 @@ public final class SimUnderlay {
         link.cuts = Math.max(0, link.cuts - 1);
     }
 
+    /** Undoes all cuts, and removes the profiles of all sites. */
     public void restoreAll() {
+        uplinks.clear();
         for (var link : links) {
             if (link != null) {
                 link.cuts = 0;
@@ -150,10 +207,16 @@ public final class SimUnderlay {
         if (link.cuts > 0 || link.loses(faults)) {
             return;
         }
-        deliver(link, route, bytes, payload);
-        if (link.duplicates(faults)) {
-            deliver(link, route, bytes, payload);
-        }
+        traverse(
+                node,
+                route.node(),
+                bytes,
+                () -> {
+                    deliver(link, route, bytes, payload);
+                    if (link.duplicates(faults)) {
+                        deliver(link, route, bytes, payload);
+                    }
+                });
     }
 
     private void deliver(SimLink link, Route route, int bytes, Object payload) {

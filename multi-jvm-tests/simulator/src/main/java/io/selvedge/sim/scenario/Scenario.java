@@ -3,10 +3,13 @@
 package io.selvedge.sim.scenario;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.sim.link.LinkProfile;
 import io.selvedge.sim.net.LinkFaults;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SortedSet;
+import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -88,6 +91,27 @@ public record Scenario(
                 .anyMatch(event ->
                         event instanceof ScenarioEvent.PolicyEvent
                                 || event instanceof ScenarioEvent.SandboxStarted);
+    }
+
+    public boolean hasWeakLinks() {
+        return events.stream().anyMatch(ScenarioEvent.SiteShaped.class::isInstance);
+    }
+
+    /**
+     * Returns a copy in which each site except the first changes between the named link profiles,
+     * every 10 s on average. The seed determines the changes.
+     */
+    public Scenario withWeakLinks() {
+        var random = new SplittableRandom(~seed);
+        var names = LinkProfile.names();
+        var all = new ArrayList<>(events);
+        for (int site = 1; site < sites.size(); site++) {
+            for (long at = 0; at < faultMillis; at += 1 + random.nextLong(20_000)) {
+                var profile = LinkProfile.parse(names.get(random.nextInt(names.size())));
+                all.add(new ScenarioEvent.SiteShaped(at, site, profile));
+            }
+        }
+        return withEvents(all);
     }
 
     /** Returns whether a node is a connector. */

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scenario;
 
+import io.selvedge.sim.link.LinkProfile;
+
 /**
  * A fault or change that a scenario injects into the simulation at a virtual time in milliseconds.
  * Nodes are identified by their numbers.
@@ -15,7 +17,8 @@ public sealed interface ScenarioEvent {
             case NodeEvent event -> event.node() == node;
             case LinkCut cut -> cut.from() == node || cut.to() == node;
             case LinkRestored restored -> restored.from() == node || restored.to() == node;
-            case NatReset _, FabricCidrsChanged _, JournalFailed _, PolicyEvent _ -> false;
+            case NatReset _, SiteShaped _, FabricCidrsChanged _, JournalFailed _, PolicyEvent _ ->
+                    false;
         };
     }
 
@@ -62,6 +65,9 @@ public sealed interface ScenarioEvent {
 
     /** Clears all mappings of a site's NAT gateway. */
     record NatReset(long at, int site) implements ScenarioEvent {}
+
+    /** Changes the profile of a site's link to the WAN. */
+    record SiteShaped(long at, int site, LinkProfile profile) implements ScenarioEvent {}
 
     /** Assigns a node a different underlay address. */
     record AddressChanged(long at, int node) implements NodeEvent {}

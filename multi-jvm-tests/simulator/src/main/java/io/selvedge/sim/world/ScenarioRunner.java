@@ -109,6 +109,8 @@ public final class ScenarioRunner {
             case ClockDrifted(_, var node, var perMille) ->
                     world.nodes().get(node).clock().drift(perMille);
             case NatReset(_, var site) -> world.underlay().clearNatMappings(site);
+            case ScenarioEvent.SiteShaped(_, var site, var profile) ->
+                    world.underlay().shape(site, profile);
             case AddressChanged(_, var node) -> world.underlay().changeAddress(node);
             case CommunityJoined(_, var community, var node) -> {
                 world.clusters().forEach(each -> each.authority().join(community, node));

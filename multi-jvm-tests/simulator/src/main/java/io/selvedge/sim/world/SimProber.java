@@ -7,10 +7,15 @@ import io.selvedge.node.paths.IcmpProber;
 import io.selvedge.node.paths.ProbeRate;
 import io.selvedge.node.paths.Prober;
 import io.selvedge.paths.ClusterProbe;
+import io.selvedge.paths.RttEstimator;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +34,10 @@ final class SimProber implements Prober {
 
     private static final long TIMEOUT_MILLIS = 500;
 
+    /** The size of a probe with the headers of its tunnel. */
+    private static final int PACKET_BYTES = 106;
+
+    private final Map<IpAddress, RttEstimator> estimators = new HashMap<>();
     private final long idleIntervalMillis;
 
     private final SimNode node;
@@ -108,18 +117,74 @@ final class SimProber implements Prober {
         double roundTripRate = Math.pow(1 - world.loss(), 2);
         for (var address : targets) {
             boolean survives = roundTripRate == 1 || node.random().nextDouble() < roundTripRate;
-            if (world.packetTracer().probe(node.number(), source, address, direct, survives)) {
+            int target = world.packetTracer().ownerOf(node.number(), address);
+            if (target >= 0 && world.underlay().isShaped(node.number(), target)) {
+                probeOverShapedLink(address, target, survives);
+            } else if (world.packetTracer()
+                    .probe(node.number(), source, address, direct, survives)) {
                 answering.add(address);
                 node.later(world.roundTripMillis(), () -> listener.answered(address));
             } else {
-                node.later(
-                        clusterProbe == null ? TIMEOUT_MILLIS : ClusterProbe.TIMEOUT_MILLIS,
-                        () -> listener.missed(address));
+                node.later(timeoutMillis(address), () -> listener.missed(address));
                 if (answering.remove(address)) {
                     probeRate.startFastMode();
                 }
             }
         }
+    }
+
+    private long timeoutMillis(IpAddress address) {
+        var estimator = estimators.get(address);
+        return Math.max(
+                clusterProbe == null ? TIMEOUT_MILLIS : ClusterProbe.TIMEOUT_MILLIS,
+                estimator == null ? 0 : estimator.timeoutMillis());
+    }
+
+    /** Sends a probe whose result depends on the tunnels at the time when its reply is due. */
+    private void probeOverShapedLink(IpAddress address, int target, boolean survives) {
+        var tracer = node.world().packetTracer();
+        var underlay = node.world().underlay();
+        long sentAt = node.clock().monotonicMillis();
+        var answered = new AtomicBoolean();
+        tracer.probe(node.number(), source, address, direct, false); // counts the request
+        Runnable arrived =
+                () -> {
+                    if (watched.contains(address)
+                            && tracer.probe(node.number(), source, address, direct, survives)) {
+                        double millis = (double) (node.clock().monotonicMillis() - sentAt);
+                        answered.set(true);
+                        answering.add(address);
+                        estimators
+                                .computeIfAbsent(address, _ -> new RttEstimator())
+                                .addSample(millis);
+                        listener.answered(address, millis);
+                    }
+                };
+        var process = node.process();
+        underlay.traverse(
+                node.number(),
+                target,
+                PACKET_BYTES,
+                () ->
+                        underlay.traverse(
+                                target,
+                                node.number(),
+                                PACKET_BYTES,
+                                () -> {
+                                    if (Objects.equals(process, node.process())) {
+                                        node.later(node.world().roundTripMillis(), arrived);
+                                    }
+                                }));
+        node.later(
+                timeoutMillis(address),
+                () -> {
+                    if (!answered.get()) {
+                        listener.missed(address);
+                        if (answering.remove(address)) {
+                            probeRate.startFastMode();
+                        }
+                    }
+                });
     }
 
     @Override
