@@ -13,7 +13,7 @@ public enum ClusterProbe {
     /** Probes the path to another member through a connector of the host. */
     RELAYED(200, 1_300, IpResource.PROBE_TOS);
 
-    /** The timeout of one probe, which is the longest round-trip time between two clusters. */
+    /** The shortest timeout of one probe. */
     public static final int TIMEOUT_MILLIS = 1_000;
 
     private final int periodMillis;

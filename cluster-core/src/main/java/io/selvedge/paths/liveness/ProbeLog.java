@@ -52,12 +52,15 @@ public final class ProbeLog {
     /** The number of probe timeouts for each address since its last reply. */
     private final Map<IpAddress, Integer> timeouts = new HashMap<>();
 
+    private final Map<IpAddress, Long> forgottenAt = new HashMap<>();
+
     /** The time and the round-trip time of the last reply from an address, and its reply count. */
     private record Replies(long last, long roundTrip, long count) {}
 
     /** Records a probe reply from the address, with its round-trip time in milliseconds. */
     public void answered(IpAddress address, long roundTrip, long now) {
-        answers.put(address, new Replies(now, roundTrip, count(address) + 1));
+        boolean isOutdated = now - roundTrip < forgottenAt.getOrDefault(address, Long.MIN_VALUE);
+        answers.put(address, new Replies(now, roundTrip, count(address) + (isOutdated ? 0 : 1)));
         baselines.remove(address);
         timeouts.remove(address);
     }
@@ -69,9 +72,10 @@ public final class ProbeLog {
 
     /**
      * Discards the probe history of an address, for example because the path to the address has
-     * changed.
+     * changed. Replies to earlier probes then show that the peer is alive, but are not counted.
      */
-    public void forget(IpAddress address) {
+    public void forget(IpAddress address, long now) {
+        forgottenAt.put(address, now);
         answers.remove(address);
         baselines.remove(address);
         timeouts.remove(address);
@@ -81,6 +85,7 @@ public final class ProbeLog {
     public void retainOnly(Set<IpAddress> addresses) {
         answers.keySet().retainAll(addresses);
         timeouts.keySet().retainAll(addresses);
+        forgottenAt.keySet().retainAll(addresses);
         baselines.keySet().retainAll(addresses);
         baselines.values().forEach(references -> references.keySet().retainAll(addresses));
     }

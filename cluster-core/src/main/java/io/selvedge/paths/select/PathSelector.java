@@ -388,10 +388,10 @@ public final class PathSelector {
         var tunnels = PeerSas.with(peer, observed);
         if (!tunnels.isEstablished()) {
             probedSaIds.remove(peer.name());
-            probes.forget(peer.address());
+            probes.forget(peer.address(), now);
         } else if (!Objects.equals(
                 probedSaIds.put(peer.name(), tunnels.activeSaId()), tunnels.activeSaId())) {
-            probes.forget(peer.address());
+            probes.forget(peer.address(), now);
         }
         boolean routed = !before.isEmpty();
         boolean canRelay = plan.clusterPaths().canRelayTo(peer);
@@ -417,7 +417,7 @@ public final class PathSelector {
         } else if (routed && state == State.HOLD_DOWN) {
             abandoned.put(
                     peer.name(), "the direct path does not respond to probes, but the relay does");
-            probes.forget(peer.address());
+            probes.forget(peer.address(), now);
         }
         return switch (state) {
             case NO_TUNNEL, PROBING, HOLD_DOWN -> List.of();

@@ -33,6 +33,16 @@ class ProbeLogTest {
     }
 
     @Test
+    void doesNotCountRepliesToProbesOfEarlierPath() {
+        log.forget(PEER, 1_000);
+
+        log.answered(PEER, 600, 1_500);
+        assertThat(log.count(PEER)).isZero();
+        log.answered(PEER, 600, 1_600);
+        assertThat(log.count(PEER)).isOne();
+    }
+
+    @Test
     void waitsForRepliesOfSlowPeer() {
         log.answered(PEER, 3_000, 0);
 

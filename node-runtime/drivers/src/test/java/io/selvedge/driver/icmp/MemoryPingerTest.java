@@ -17,7 +17,7 @@ class MemoryPingerTest extends PingerContract {
 
     @Override
     Runnable delayNextReply() {
-        pinger.setRoundTripMillis(1_000);
+        pinger.setRoundTripMillis(PEER, 1_000);
         return () -> {};
     }
 

@@ -7,8 +7,10 @@ import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -24,7 +26,7 @@ public final class MemoryPinger implements IcmpPinger {
     private final Set<IpAddress> responding = new HashSet<>();
     private final Set<IpAddress> missingSources = new HashSet<>();
     private final List<Series> opened = new ArrayList<>();
-    private int roundTripMillis = 1;
+    private final Map<IpAddress, Integer> roundTrips = new HashMap<>();
     private long now;
     private long order;
 
@@ -45,8 +47,8 @@ public final class MemoryPinger implements IcmpPinger {
         return opened;
     }
 
-    public void setRoundTripMillis(int millis) {
-        roundTripMillis = millis;
+    public void setRoundTripMillis(IpAddress target, int millis) {
+        roundTrips.put(target, millis);
     }
 
     public long nowMillis() {
@@ -114,6 +116,7 @@ public final class MemoryPinger implements IcmpPinger {
         void send(IpAddress target, long round) {
             var reported = new AtomicBoolean();
             if (responding.contains(target)) {
+                int roundTripMillis = roundTrips.getOrDefault(target, 1);
                 var reply = new Echo(target, round, roundTripMillis);
                 after(
                         roundTripMillis,

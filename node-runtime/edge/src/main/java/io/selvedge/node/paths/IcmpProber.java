@@ -344,7 +344,14 @@ public final class IcmpProber implements Prober {
                 // The losses of an earlier series are outdated once the address has replied again.
                 missed(echo.target());
             }
-            if (isCurrent && fast != (probeRate.isFast() && (fast || !fastTargets().isEmpty()))) {
+            // The next burst must not wait for the slowest address, or the others would miss it.
+            boolean endsBurst =
+                    fast && echo.isAnswered() && echo.round() == ProbeRate.BURST_PROBES - 1;
+            if (isCurrent
+                    && (endsBurst
+                            || fast
+                                    != (probeRate.isFast()
+                                            && (fast || !fastTargets().isEmpty())))) {
                 restart(0);
             }
         }

@@ -33,7 +33,9 @@ class IcmpProberTest {
                 new IcmpProber.Listener() {
                     @Override
                     public void answered(IpAddress address) {
-                        replies.add(pinger.nowMillis());
+                        if (address.equals(PEER)) {
+                            replies.add(pinger.nowMillis());
+                        }
                     }
 
                     @Override
@@ -150,7 +152,7 @@ class IcmpProberTest {
     void followsSuddenRiseOfRoundTripAndStillDetectsOutage(Purpose purpose) {
         idle(purpose, PEERS);
 
-        pinger.setRoundTripMillis(3_000);
+        pinger.setRoundTripMillis(PEER, 3_000);
         pinger.advance(30_000);
         losses.clear();
         replies.clear();
@@ -162,6 +164,24 @@ class IcmpProberTest {
         pinger.responding().clear();
         pinger.advance(30_000);
         assertThat(losses).hasSizeGreaterThanOrEqualTo(HealthProbeHistory.DOWN_THRESHOLD);
+    }
+
+    /** A pause would make the near peer appear unresponsive next to the relay. */
+    @Test
+    void probesNearPeerWithoutPauseWhileRepliesOfFarPeerAreOutstanding() {
+        var far = IpAddress.parse("100.71.0.12");
+        pinger.responding().add(far);
+        pinger.setRoundTripMillis(far, 3_000);
+        var both = new TreeSet<>(List.of(PEER, far));
+        open(Purpose.PATH).watch(both, both);
+        pinger.advance(60_000);
+
+        for (int i = 0; i < 400; i++) {
+            rate.startFastMode();
+            replies.clear();
+            pinger.advance(100);
+            assertThat(replies).as("replies at %d ms", pinger.nowMillis()).isNotEmpty();
+        }
     }
 
     @Test
