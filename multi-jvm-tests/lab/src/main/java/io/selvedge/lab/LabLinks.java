@@ -29,7 +29,9 @@ public final class LabLinks {
     /** The mark of packets that have passed the shaper. The veth device clears it. */
     private static final String SHAPED = "0x5a9e0000";
 
-    private static final Pattern VETH = Pattern.compile("(?m)^(\\d+): ([^:@]+)@if(\\d+):");
+    /** Matches the index and the name of a veth device, and the index and namespace of its peer. */
+    private static final Pattern VETH =
+            Pattern.compile("(?m)^(\\d+): ([^:@]+)@if(\\d+):.* link-netns (\\S+)");
 
     private final LabPaths paths;
     private final LabTopology topology;
@@ -140,15 +142,11 @@ public final class LabLinks {
         if (topology.hasNode(parts[0])) {
             var node = paths.netns(parts[0]);
             for (var own : veths(node)) {
-                for (var site :
-                        own.group(2).equals(device)
-                                ? topology.sites()
-                                : List.<LabTopology.Site>of()) {
-                    var gateway = paths.netns(site.gatewayName());
-                    for (var peer : veths(gateway)) {
-                        if (peer.group(1).equals(own.group(3))
-                                && peer.group(3).equals(own.group(1))) {
-                            return List.of(new End(node, device), new End(gateway, peer.group(2)));
+                if (own.group(2).equals(device)) {
+                    var other = new Netns(own.group(4));
+                    for (var peer : veths(other)) {
+                        if (peer.group(1).equals(own.group(3))) {
+                            return List.of(new End(node, device), new End(other, peer.group(2)));
                         }
                     }
                 }
@@ -161,7 +159,7 @@ public final class LabLinks {
     }
 
     private static List<MatchResult> veths(Netns netns) {
-        return VETH.matcher(netns.runOrThrow("ip", "link", "show")).results().toList();
+        return VETH.matcher(netns.runOrThrow("ip", "-o", "link", "show")).results().toList();
     }
 
     private static void start(End end, Path file) throws IOException {

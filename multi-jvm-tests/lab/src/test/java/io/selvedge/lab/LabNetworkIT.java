@@ -121,17 +121,17 @@ class LabNetworkIT {
 
     @Test
     void shapesLinkOfNodeAlsoAfterReboot() {
-        LINKS.shape("edge2", LinkProfile.parse("delay=100ms"));
+        LINKS.shape("edge1", LinkProfile.parse("delay=100ms"));
         assertThat(roundTripMillis("edge1", "192.168.50.12")).isBetween(200.0, 300.0);
 
-        var node = LabFixtures.demo().node("edge2");
+        var node = LabFixtures.demo().node("edge1");
         NETWORK.detach(node);
-        LabNetwork.destroy(List.of(PATHS.netns("edge2")));
+        LabNetwork.destroy(List.of(PATHS.netns("edge1")));
         NETWORK.attach(node);
-        LINKS.restore("edge2");
+        LINKS.restore("edge1");
 
-        assertThat(roundTripMillis("edge2", "10.99.1.2")).isBetween(200.0, 300.0);
-        assertThat(roundTripMillis("edge1", "10.99.1.2")).isLessThan(100);
+        assertThat(roundTripMillis("edge1", "10.99.1.2")).isBetween(200.0, 300.0);
+        assertThat(roundTripMillis("edge2", "10.99.1.2")).isLessThan(100);
         assertThatThrownBy(() -> LINKS.shape("edge2/wwan0", LinkProfile.parse("4g")))
                 .hasMessageContaining("link 'edge2/wwan0' not found");
     }

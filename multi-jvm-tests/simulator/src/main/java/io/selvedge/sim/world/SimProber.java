@@ -140,16 +140,18 @@ final class SimProber implements Prober {
                 estimator == null ? 0 : estimator.timeoutMillis());
     }
 
-    /** Sends a probe whose result depends on the tunnels at the time when its reply is due. */
+    /** Sends a probe that needs a tunnel both when it is sent and when its reply is due. */
     private void probeOverShapedLink(IpAddress address, int target, boolean survives) {
         var tracer = node.world().packetTracer();
         var underlay = node.world().underlay();
         long sentAt = node.clock().monotonicMillis();
         var answered = new AtomicBoolean();
+        boolean routed = tracer.wouldAnswer(node.number(), source, address, direct);
         tracer.probe(node.number(), source, address, direct, false); // counts the request
         Runnable arrived =
                 () -> {
-                    if (watched.contains(address)
+                    if (routed
+                            && watched.contains(address)
                             && tracer.probe(node.number(), source, address, direct, survives)) {
                         double millis = (double) (node.clock().monotonicMillis() - sentAt);
                         answered.set(true);
