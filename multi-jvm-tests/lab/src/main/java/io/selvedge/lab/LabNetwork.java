@@ -97,7 +97,13 @@ final class LabNetwork {
 
     private void configureGateway(LabTopology.Site site) {
         var gateway = paths.netns(site.gatewayName());
-        var lines = new ArrayList<>(List.of("link set lo up", "link add lan type bridge"));
+        // Without its own address, the bridge takes that of a port, and changes it when nodes
+        // leave.
+        var lines =
+                new ArrayList<>(
+                        List.of(
+                                "link set lo up",
+                                "link add lan address 02:00:00:00:00:01 type bridge"));
         topology.nodesOf(site.name()).forEach(node -> lines.addAll(bridgeCommands(node)));
         lines.add("address add %s/%d dev lan".formatted(site.gateway(), site.subnet().length()));
         lines.add("link set lan up");
