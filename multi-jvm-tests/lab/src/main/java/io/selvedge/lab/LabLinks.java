@@ -185,7 +185,7 @@ public final class LabLinks {
         if (!Await.until(Duration.ofSeconds(20), end::isShaperRunning)) {
             throw new IOException("the shaper did not start; see " + log);
         }
-        // Neighbour discovery bypasses the shaper, because real links hide their losses from it.
+        // ARP and neighbour discovery bypass the shaper, so that they never time out.
         end.netns()
                 .nft(
                         """
