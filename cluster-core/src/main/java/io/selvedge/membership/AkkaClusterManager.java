@@ -78,6 +78,9 @@ public final class AkkaClusterManager implements AutoCloseable {
      */
     private static final Duration FAST_GOSSIP_DURATION = Duration.ofSeconds(10);
 
+    /** The time for which an edge gossips at every poll while its site changes, on a slow link. */
+    private static final Duration SITE_GOSSIP_DURATION = Duration.ofMinutes(1);
+
     /** The time without a membership change after which a single cloud node stops gossiping. */
     private static final Duration IDLE_GOSSIP_AFTER = Duration.ofSeconds(30);
 
@@ -422,7 +425,9 @@ public final class AkkaClusterManager implements AutoCloseable {
 
     private void pollAsEdge(RunningActorSystem current) {
         boolean siteChanging = current.hasLocalMemberInTransition();
-        if (siteChanging) {
+        if (siteChanging && System.nanoTime() - changedNanos < SITE_GOSSIP_DURATION.toNanos()) {
+            current.gossipNow();
+        } else if (siteChanging) {
             current.runLeaderActions();
         }
         if (!isSplitFromCloud(current)) {

@@ -9,11 +9,10 @@ import java.util.Set;
 
 /**
  * Stores the recent results of health probes, which follow the same route as pod traffic, and
- * derives the health of each path. Thresholds are probe counts rather than durations, because the
- * probe rate increases after a loss. Not thread-safe. Times are milliseconds on a monotonic clock.
+ * derives the state of each path. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class HealthProbeHistory {
-    /** The number of consecutive lost probes after which a path is down. */
+    /** The number of consecutive lost probes after which a path without loss is down. */
     public static final int DOWN_THRESHOLD = 4;
 
     /**
@@ -34,76 +33,71 @@ public final class HealthProbeHistory {
     /**
      * A summary of the recent probe results for one address.
      *
-     * @param health the health of the path for small packets
+     * @param health the immediate state, by which traffic is steered; the reported health tolerates
+     *     stalls and loss
      * @param lastReplyAt the time of the last reply, or {@link #NEVER} before the first reply
-     * @param missed the number of lost probes among the last {@value #WINDOW_SIZE}
+     * @param outage whether the path has been down for longer than a stall
      */
-    public record ProbeSummary(PathHealth health, long lastReplyAt, int missed) {
+    public record ProbeSummary(
+            PathHealth health, long lastReplyAt, boolean outage, PathQuality quality) {
         /** The value of {@code lastReplyAt} before the first reply. */
         public static final long NEVER = -1;
 
         /** The summary for an address that has not been probed yet. */
-        public static final ProbeSummary NONE = new ProbeSummary(PathHealth.UNKNOWN, NEVER, 0);
+        public static final ProbeSummary NONE =
+                new ProbeSummary(PathHealth.UNKNOWN, NEVER, false, PathQuality.UNKNOWN);
     }
 
-    /**
-     * The recent probe results for one address. In {@code missed}, the lowest bit is the latest
-     * probe, and a set bit means that the probe was lost.
-     */
-    private record ProbeWindow(int missed, long lastReplyAt, long updatedAt) {
-        private static final int WINDOW_MASK = (1 << WINDOW_SIZE) - 1;
+    private static final class ProbeWindow {
+        final PathEstimator path = new PathEstimator();
 
-        static final ProbeWindow NONE = new ProbeWindow(0, ProbeSummary.NEVER, 0);
+        /** The recent results. The lowest bit is the latest probe, and is set if it was lost. */
+        int missed;
 
-        /**
-         * Adds a probe result. A reply on a new path, or on a path that was down, clears the
-         * history, because the earlier losses do not reflect the path's current quality.
-         */
-        ProbeWindow withResult(boolean miss, long now) {
-            if (!miss
-                    && (consecutiveLosses() >= DOWN_THRESHOLD
-                            || lastReplyAt == ProbeSummary.NEVER)) {
-                return new ProbeWindow(0, now, now);
-            }
-            return new ProbeWindow(
-                    (missed << 1 | (miss ? 1 : 0)) & WINDOW_MASK, miss ? lastReplyAt : now, now);
+        long lastReplyAt = ProbeSummary.NEVER;
+        long firstMissAt;
+        long updatedAt;
+
+        void add(int result, long now) {
+            missed = (missed << 1 | result) & ((1 << WINDOW_SIZE) - 1);
+            updatedAt = now;
         }
 
-        private int consecutiveLosses() {
-            return Integer.numberOfTrailingZeros(~missed);
-        }
-
-        ProbeSummary summary(long now) {
-            int losses = Integer.bitCount(missed);
-            return new ProbeSummary(health(losses, now), lastReplyAt, losses);
-        }
-
-        private PathHealth health(int losses, long now) {
+        PathHealth health(PathQuality quality, long now) {
             if (now - updatedAt > STALE_AFTER_MILLIS) {
                 return PathHealth.UNKNOWN;
             }
-            if (consecutiveLosses() >= DOWN_THRESHOLD) {
+            if (quality.hasFailed(DOWN_THRESHOLD)) {
                 return PathHealth.DOWN;
             }
             if (lastReplyAt == ProbeSummary.NEVER) {
                 return PathHealth.UNKNOWN;
             }
-            return losses >= DEGRADED_THRESHOLD ? PathHealth.DEGRADED : PathHealth.HEALTHY;
+            return Integer.bitCount(missed) >= DEGRADED_THRESHOLD
+                    ? PathHealth.DEGRADED
+                    : PathHealth.HEALTHY;
         }
     }
 
-    public void answered(IpAddress address, long now) {
-        windows.merge(
-                address,
-                ProbeWindow.NONE.withResult(false, now),
-                (old, _) -> old.withResult(false, now));
+    /** Records a reply. On a new path, or on a path that was down, it clears the earlier losses. */
+    public void answered(IpAddress address, double roundTripMillis, long now) {
+        var window = windows.computeIfAbsent(address, _ -> new ProbeWindow());
+        if (window.lastReplyAt == ProbeSummary.NEVER
+                || window.path.quality().hasFailed(DOWN_THRESHOLD)) {
+            window.missed = 0;
+        }
+        window.add(0, now);
+        window.lastReplyAt = now;
+        window.path.addSample(roundTripMillis);
     }
 
     public void missed(IpAddress address, long now) {
-        windows.merge(
-                address,
-                ProbeWindow.NONE.withResult(true, now),
-                (old, _) -> old.withResult(true, now));
+        var window = windows.computeIfAbsent(address, _ -> new ProbeWindow());
+        if ((window.missed & 1) == 0) {
+            window.firstMissAt = now;
+        }
+        window.add(1, now);
+        window.path.addTimeout();
     }
 
     /** Discards the history of all addresses except the given ones. */
@@ -113,7 +107,14 @@ public final class HealthProbeHistory {
 
     /** Returns the summary of recent probe results for an address. */
     public ProbeSummary of(IpAddress address, long now) {
-        var known = windows.get(address);
-        return known == null ? ProbeSummary.NONE : known.summary(now);
+        var window = windows.get(address);
+        if (window == null) {
+            return ProbeSummary.NONE;
+        }
+        var quality = window.path.quality();
+        var health = window.health(quality, now);
+        boolean lasting = window.updatedAt - window.firstMissAt >= PathQuality.STALL_MILLIS;
+        return new ProbeSummary(
+                health, window.lastReplyAt, health == PathHealth.DOWN && lasting, quality);
     }
 }

@@ -7,7 +7,7 @@ package io.selvedge.paths;
  * traffic.
  */
 public enum PathHealth {
-    /** No traffic passes: the most recent probes were all lost. */
+    /** No traffic passes: all probes were lost for longer than a stall. */
     DOWN,
 
     /**

@@ -12,7 +12,12 @@ import org.jspecify.annotations.Nullable;
  * @param fault the reason why traffic is impaired; null if there is no problem or the reason is not
  *     known
  */
-public record PeerHealth(String peer, PathHealth health, long lastReplyAt, @Nullable Fault fault) {
+public record PeerHealth(
+        String peer,
+        PathHealth health,
+        long lastReplyAt,
+        @Nullable Fault fault,
+        PathQuality quality) {
 
     /**
      * The first problem on the path that stops packets to a peer.

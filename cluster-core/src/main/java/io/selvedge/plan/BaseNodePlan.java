@@ -353,21 +353,29 @@ record BaseNodePlan(
         if (settings.payload().hasV6()) {
             ip.add(new PlannedResource<>(pathRule(true), reason));
         }
-        probeRules(own.payload().fabricAddress(), config)
-                .forEach(rule -> ip.add(new PlannedResource<>(rule, reason)));
+        var from = own.payload().fabricAddress();
+        var rules = new ArrayList<>(probeRules(from, config));
+        if (!own.payload().isConnector()) {
+            rules.addAll(probeRules(from, config.relayDevice(), HostNetworkSettings.RELAY_TABLE));
+        }
+        rules.forEach(rule -> ip.add(new PlannedResource<>(rule, reason)));
     }
 
     /** Returns the rules that keep the probes from a local address within the direct tunnels. */
     static List<IpResource> probeRules(IpAddress from, HostNetworkSettings config) {
-        int table = HostNetworkSettings.PROBE_TABLE;
-        int priority = HostNetworkSettings.PROBE_PRIORITY;
-        var rules = new ArrayList<IpResource>();
-        rules.add(new IpResource.ProbeRule(from, table, priority));
-        rules.add(new IpResource.ProbeRejectRule(from, priority + 1));
-        if (from.isV6()) {
-            rules.add(new IpResource.ProbeReplyRule(from, config.directDevice(), table, priority));
-        }
+        var rules =
+                new ArrayList<>(
+                        probeRules(from, config.directDevice(), HostNetworkSettings.PROBE_TABLE));
+        rules.add(new IpResource.ProbeRejectRule(from, HostNetworkSettings.PROBE_PRIORITY + 1));
         return rules;
+    }
+
+    private static List<IpResource> probeRules(IpAddress from, String device, int table) {
+        int priority = HostNetworkSettings.PROBE_PRIORITY;
+        var rule = new IpResource.ProbeRule(from, table, priority);
+        return from.isV6()
+                ? List.of(rule, new IpResource.ProbeReplyRule(from, device, table, priority))
+                : List.of(rule);
     }
 
     static IpResource pathRule(boolean v6) {

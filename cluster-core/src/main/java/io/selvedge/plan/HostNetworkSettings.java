@@ -87,6 +87,9 @@ public record HostNetworkSettings(
     /** The routing table that contains the routes of the currently healthy paths. */
     public static final int PATH_TABLE = 219;
 
+    /** The routing table into which the IKE daemon for connector tunnels installs its routes. */
+    public static final int RELAY_TABLE = 220;
+
     /**
      * The routing table into which the IKE daemon for direct tunnels installs its own routes. No
      * routing rule refers to this table.

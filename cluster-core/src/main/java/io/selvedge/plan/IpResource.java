@@ -27,6 +27,9 @@ public sealed interface IpResource extends HostResource {
      */
     int PROBE_TOS = 0x14;
 
+    /** The TOS value that marks probes of a peer through the relay. It is also unassigned. */
+    int RELAY_PROBE_TOS = 0x0c;
+
     /**
      * Selvedge's own network device: a bridge without ports that is up. It only has addresses
      * assigned and does not forward traffic.
@@ -93,10 +96,14 @@ public sealed interface IpResource extends HostResource {
 
     /**
      * A routing rule that sends tunnel probes to a dedicated table. Probes are recognized by the
-     * node's fabric address as source and by {@link #PROBE_TOS}. An echo reply has the TOS of its
+     * node's fabric address as source and by their TOS value. An echo reply has the TOS of its
      * request, so replies use the same table.
      */
     record ProbeRule(IpAddress from, int table, int priority) implements Rule {
+        public int tos() {
+            return table == HostNetworkSettings.RELAY_TABLE ? RELAY_PROBE_TOS : PROBE_TOS;
+        }
+
         @Override
         public String key() {
             return "probes from %s lookup %d priority %d".formatted(from, table, priority);

@@ -3,6 +3,8 @@
 package io.selvedge.report;
 
 import io.selvedge.model.Backoff;
+import io.selvedge.paths.PathEstimator;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.Throttle;
 import io.selvedge.wire.ReportMessage;
@@ -27,6 +29,11 @@ final class SendWindow {
     private final Deque<InFlightBatch> inFlight = new ArrayDeque<>();
     private final Throttle rateLimiter;
     private final JournalQuota quota = JournalQuota.forSender();
+    private final PathEstimator path = new PathEstimator();
+
+    /** The time since which an acknowledgement is awaited. */
+    private long waitingSince;
+
     private long sentUpTo;
     private long deadline = Long.MIN_VALUE;
     private int consecutiveTimeouts;
@@ -79,6 +86,7 @@ final class SendWindow {
             consecutiveTimeouts++;
         }
         if (inFlight.isEmpty()) {
+            waitingSince = consecutiveTimeouts == 0 ? millis : waitingSince;
             deadline = millis + resendTimeout();
         }
         var now = Instant.ofEpochMilli(millis);
@@ -108,7 +116,12 @@ final class SendWindow {
     }
 
     void acknowledged(long upTo, long millis) {
-        inFlight.removeIf(sent -> sent.last() <= upTo);
+        // A sample includes retransmissions, which errs on the slow side, but not an outage.
+        if (inFlight.removeIf(sent -> sent.last() <= upTo)
+                && millis - waitingSince < PathQuality.STALL_MILLIS) {
+            path.addSample((double) (millis - waitingSince));
+        }
+        waitingSince = millis;
         consecutiveTimeouts = 0;
         deadline = millis + resendTimeout();
     }
@@ -146,7 +159,10 @@ final class SendWindow {
 
     private long resendTimeout() {
         return Backoff.delayAfter(
-                settings.resendMin().toMillis(),
+                Math.clamp(
+                        path.timeoutMillis(),
+                        settings.resendMin().toMillis(),
+                        settings.resendMax().toMillis()),
                 consecutiveTimeouts,
                 settings.resendMax().toMillis());
     }

@@ -9,6 +9,7 @@ import io.selvedge.explain.ConnectivityExplanation.Check;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.paths.PathHealth;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
@@ -253,7 +254,7 @@ class ConnectivityExplainerTest {
     }
 
     private void health(String peer, PathHealth value, @Nullable Fault fault) {
-        health.put(peer, new PeerHealth(peer, value, NOW - 3_000, fault));
+        health.put(peer, new PeerHealth(peer, value, NOW - 3_000, fault, PathQuality.UNKNOWN));
     }
 
     /** Returns the broken link that explains all other broken links. */

@@ -173,7 +173,7 @@ class AkkaClusterManagerIT {
         @Override
         public Config settings() {
             return ConfigFactory.parseString(
-                    "akka.cluster.multi-data-center.failure-detector.heartbeat-interval = 5 s");
+                    "akka.cluster.multi-data-center.failure-detector { heartbeat-interval = 5 s, acceptable-heartbeat-pause = 5 s }");
         }
 
         @Override

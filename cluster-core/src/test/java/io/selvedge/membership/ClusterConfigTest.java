@@ -39,7 +39,7 @@ class ClusterConfigTest {
                         new ClusterTimings(
                                 Duration.ofSeconds(1),
                                 Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(15)),
-                                Duration.ofSeconds(100)));
+                                Duration.ofSeconds(500)));
     }
 
     @Test

@@ -18,14 +18,15 @@ class HealthProbeHistoryTest {
         assertThat(history.of(PEER, 10)).isEqualTo(HealthProbeHistory.ProbeSummary.NONE);
         history.missed(PEER, 1);
         assertThat(history.of(PEER, 10).health()).isEqualTo(PathHealth.UNKNOWN);
-        history.answered(PEER, 2);
+        history.answered(PEER, 1, 2);
         assertThat(history.of(PEER, 10))
-                .isEqualTo(new HealthProbeHistory.ProbeSummary(PathHealth.HEALTHY, 2, 0));
+                .returns(PathHealth.HEALTHY, HealthProbeHistory.ProbeSummary::health)
+                .returns(2L, HealthProbeHistory.ProbeSummary::lastReplyAt);
     }
 
     @Test
     void isDownAfterFourLossesAndRecoversOnOneReply() {
-        history.answered(PEER, 0);
+        history.answered(PEER, 1, 0);
         for (int i = 1; i < HealthProbeHistory.DOWN_THRESHOLD; i++) {
             history.missed(PEER, i);
             assertThat(history.of(PEER, i).health()).isNotEqualTo(PathHealth.DOWN);
@@ -33,24 +34,25 @@ class HealthProbeHistoryTest {
         history.missed(PEER, 9);
         assertThat(history.of(PEER, 10).health()).isEqualTo(PathHealth.DOWN);
         assertThat(history.of(PEER, 10).lastReplyAt()).isZero();
-        history.answered(PEER, 10);
+        history.answered(PEER, 1, 10);
         assertThat(history.of(PEER, 10))
-                .isEqualTo(new HealthProbeHistory.ProbeSummary(PathHealth.HEALTHY, 10, 0));
+                .returns(PathHealth.HEALTHY, HealthProbeHistory.ProbeSummary::health)
+                .returns(10L, HealthProbeHistory.ProbeSummary::lastReplyAt);
     }
 
     @Test
     void isDegradedUntilLossesLeaveWindow() {
         for (int i = 0; i < 2 * HealthProbeHistory.DEGRADED_THRESHOLD; i++) {
             if (i % 2 == 0) {
-                history.answered(PEER, i);
+                history.answered(PEER, 1, i);
             } else {
                 history.missed(PEER, i);
             }
         }
-        history.answered(PEER, 9);
+        history.answered(PEER, 1, 9);
         assertThat(history.of(PEER, 10).health()).isEqualTo(PathHealth.DEGRADED);
         for (int i = 0; i < HealthProbeHistory.WINDOW_SIZE; i++) {
-            history.answered(PEER, i);
+            history.answered(PEER, 1, i);
         }
         assertThat(history.of(PEER, 10).health()).isEqualTo(PathHealth.HEALTHY);
     }
@@ -58,17 +60,30 @@ class HealthProbeHistoryTest {
     /** The prober may have exited, so missing results give no information about the path. */
     @Test
     void isUnknownWhenResultsAreStale() {
-        history.answered(PEER, 0);
+        history.answered(PEER, 1, 0);
         assertThat(history.of(PEER, HealthProbeHistory.STALE_AFTER_MILLIS).health())
                 .isEqualTo(PathHealth.HEALTHY);
         assertThat(history.of(PEER, HealthProbeHistory.STALE_AFTER_MILLIS + 1))
-                .isEqualTo(new HealthProbeHistory.ProbeSummary(PathHealth.UNKNOWN, 0, 0));
+                .returns(PathHealth.UNKNOWN, HealthProbeHistory.ProbeSummary::health)
+                .returns(0L, HealthProbeHistory.ProbeSummary::lastReplyAt);
     }
 
     @Test
     void forgetsPeerThatIsNoLongerProbed() {
-        history.answered(PEER, 1);
+        history.answered(PEER, 1, 1);
         history.retain(Set.of());
         assertThat(history.of(PEER, 10)).isEqualTo(HealthProbeHistory.ProbeSummary.NONE);
+    }
+
+    @Test
+    void reportsOutageOnlyAfterLongestStall() {
+        history.answered(PEER, 1, 0);
+        long first = 15_000;
+        for (long now = first; now < first + PathQuality.STALL_MILLIS; now += 100) {
+            history.missed(PEER, now);
+            assertThat(history.of(PEER, now + 10_000).outage()).isFalse();
+        }
+        history.missed(PEER, first + PathQuality.STALL_MILLIS);
+        assertThat(history.of(PEER, first + PathQuality.STALL_MILLIS).outage()).isTrue();
     }
 }

@@ -4,6 +4,7 @@ package io.selvedge.paths.liveness;
 
 import io.selvedge.model.HoldDown;
 import io.selvedge.paths.ClusterProbe;
+import io.selvedge.paths.PathEstimator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,12 +27,15 @@ public final class ClusterProbeHistory {
 
     private static final HoldDown HOLD_DOWN = new HoldDown(4_000, 300_000, 30_000);
 
+    /** Estimates only the loss. The prober has already adapted its timeouts to the path. */
+    private final PathEstimator path = new PathEstimator();
+
     private @Nullable ClusterProbe probe;
     private boolean healthy;
     private long healthySince;
     private long holdDownMillis;
     private int replies;
-    private int timeouts;
+
     private long repliedAt;
     private long updatedAt;
     private long runningSince;
@@ -62,7 +66,7 @@ public final class ClusterProbeHistory {
         }
         updatedAt = now;
         long waited = now - Math.max(repliedAt, runningSince);
-        if (healthy && (kind == null || waited >= kind.failureMillis() + NO_TIMEOUT_MILLIS)) {
+        if (healthy && (kind == null || waited >= failureMillis(kind) + NO_TIMEOUT_MILLIS)) {
             fail(now);
         }
     }
@@ -73,11 +77,11 @@ public final class ClusterProbeHistory {
             return false;
         }
         replies =
-                now - repliedAt > probe.failureMillis()
+                now - repliedAt > failureMillis(probe)
                         ? 1
                         : Math.min(replies + 1, REQUIRED_REPLIES);
         repliedAt = now;
-        timeouts = 0;
+        path.addSample(0);
         if (healthy || replies < REQUIRED_REPLIES) {
             return false;
         }
@@ -88,14 +92,19 @@ public final class ClusterProbeHistory {
 
     /** Records a timeout, and returns whether the path has just failed. */
     public boolean timedOut(long now) {
+        path.addTimeout();
         if (probe == null
                 || !healthy
-                || ++timeouts < REQUIRED_TIMEOUTS
-                || now - repliedAt < probe.failureMillis()) {
+                || !path.quality().hasFailed(REQUIRED_TIMEOUTS)
+                || now - repliedAt < failureMillis(probe)) {
             return false;
         }
         fail(now);
         return true;
+    }
+
+    private long failureMillis(ClusterProbe kind) {
+        return kind.failureMillis() + (path.quality().attempts() - 1L) * kind.periodMillis();
     }
 
     private void fail(long now) {

@@ -156,7 +156,9 @@ public final class ConnectorMonitor {
         }
         for (var reference : stats.missed.entrySet()) {
             int lost = Objects.requireNonNull(statsByConnector.get(reference.getKey())).lost();
-            if (reference.getValue() >= MISS_THRESHOLD + 2 * lost) {
+            // Until a probe times out, the connector may only be further away than the other.
+            boolean inFlight = stats.healthySince != NEVER && (stats.losses & 1) == 0;
+            if (reference.getValue() >= MISS_THRESHOLD + 2 * lost + (inFlight ? WINDOW_SIZE : 0)) {
                 return "the connector does not respond to probes, but another connector does";
             }
         }

@@ -3,6 +3,8 @@
 package io.selvedge.paths.liveness;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.paths.PathEstimator;
+import io.selvedge.paths.PathQuality;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -49,25 +51,60 @@ public final class ProbeLog {
      */
     private final Map<IpAddress, Map<IpAddress, Long>> baselines = new HashMap<>();
 
-    /** The number of probe timeouts for each address since its last reply. */
-    private final Map<IpAddress, Integer> timeouts = new HashMap<>();
+    private final Map<IpAddress, PathEstimator> estimators = new HashMap<>();
+
+    /** The replies that each peer has sent through the relay since its last direct reply. */
+    private final Map<IpAddress, RelayedReplies> relayed = new HashMap<>();
 
     private final Map<IpAddress, Long> forgottenAt = new HashMap<>();
 
     /** The time and the round-trip time of the last reply from an address, and its reply count. */
     private record Replies(long last, long roundTrip, long count) {}
 
+    private record RelayedReplies(long firstAt, int count) {}
+
     /** Records a probe reply from the address, with its round-trip time in milliseconds. */
     public void answered(IpAddress address, long roundTrip, long now) {
         boolean isOutdated = now - roundTrip < forgottenAt.getOrDefault(address, Long.MIN_VALUE);
         answers.put(address, new Replies(now, roundTrip, count(address) + (isOutdated ? 0 : 1)));
         baselines.remove(address);
-        timeouts.remove(address);
+        relayed.remove(address);
+        estimator(address).addSample((double) roundTrip);
+    }
+
+    /**
+     * Records a reply from a peer through the relay. After the first reply, only probes that were
+     * sent later count, so that the packets that a stall has delayed count once.
+     */
+    public void answeredThroughRelay(IpAddress peer, long roundTrip, long now) {
+        relayed.merge(
+                peer,
+                new RelayedReplies(now, 1),
+                (known, _) ->
+                        now - roundTrip < known.firstAt()
+                                ? known
+                                : new RelayedReplies(known.firstAt(), known.count() + 1));
+    }
+
+    /** Returns whether a peer has repeatedly replied through the relay, but not directly. */
+    public boolean answersOnlyThroughRelay(IpAddress peer) {
+        var known = relayed.get(peer);
+        return known != null && known.count() > quality(peer).attempts();
+    }
+
+    /** Returns the quality of the path on which an address is probed. */
+    public PathQuality quality(IpAddress address) {
+        var estimator = estimators.get(address);
+        return estimator == null ? PathQuality.UNKNOWN : estimator.quality();
+    }
+
+    private PathEstimator estimator(IpAddress address) {
+        return estimators.computeIfAbsent(address, _ -> new PathEstimator());
     }
 
     /** Records that a probe to the address timed out. */
     public void timedOut(IpAddress address) {
-        timeouts.merge(address, 1, (before, one) -> Math.min(before + one, TIMEOUT_THRESHOLD));
+        estimator(address).addTimeout();
     }
 
     /**
@@ -78,13 +115,15 @@ public final class ProbeLog {
         forgottenAt.put(address, now);
         answers.remove(address);
         baselines.remove(address);
-        timeouts.remove(address);
+        relayed.remove(address);
+        estimator(address).clearTimeouts();
     }
 
     /** Discards the probe history of all other addresses, also as reference peers. */
     public void retainOnly(Set<IpAddress> addresses) {
         answers.keySet().retainAll(addresses);
-        timeouts.keySet().retainAll(addresses);
+        estimators.keySet().retainAll(addresses);
+        relayed.keySet().retainAll(addresses);
         forgottenAt.keySet().retainAll(addresses);
         baselines.keySet().retainAll(addresses);
         baselines.values().forEach(references -> references.keySet().retainAll(addresses));
@@ -103,13 +142,13 @@ public final class ProbeLog {
     public boolean isUnresponsive(IpAddress address, IpAddress reference, long now) {
         var own = answers.get(address);
         long inFlight = own == null ? 0 : own.roundTrip() / MIN_PROBE_GAP_MILLIS;
-        return missed(address, reference, now)
-                >= (hasTimedOut(address) ? MISS_THRESHOLD : MISS_THRESHOLD_NO_TIMEOUT + inFlight);
+        long untimed = MISS_THRESHOLD_NO_TIMEOUT + inFlight + quality(address).attempts() - 1;
+        return missed(address, reference, now) >= (hasTimedOut(address) ? MISS_THRESHOLD : untimed);
     }
 
     /** Returns whether enough probes to the address have timed out since its last reply. */
     public boolean hasTimedOut(IpAddress address) {
-        return timeouts.getOrDefault(address, 0) >= TIMEOUT_THRESHOLD;
+        return quality(address).hasFailed(TIMEOUT_THRESHOLD);
     }
 
     /**

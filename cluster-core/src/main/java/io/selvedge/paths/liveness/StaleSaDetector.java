@@ -7,6 +7,7 @@ import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSas;
 import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.PeerSas;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Plan;
@@ -28,7 +29,7 @@ import java.util.TreeSet;
 public final class StaleSaDetector {
     /**
      * The number of packets sent since the last inbound packet that is required to consider a
-     * tunnel unresponsive.
+     * tunnel without loss unresponsive.
      */
     static final int UNANSWERED_THRESHOLD = 2;
 
@@ -45,7 +46,8 @@ public final class StaleSaDetector {
 
     /**
      * The number of IKE probe replies required before a connecting SA is considered stale. It
-     * allows for the daemon's own retransmission, which comes within two seconds.
+     * allows for the daemon's own retransmission, which comes within two seconds. It doubles with
+     * each stale attempt, because the link may be slow.
      */
     static final int REQUIRED_REPLIES_CONNECTING = 8;
 
@@ -56,7 +58,19 @@ public final class StaleSaDetector {
      */
     public static final Duration WORKER_ROUTE_DELAY = Duration.ofSeconds(12);
 
+    /** The time after which an unresponsive SA is stale if the peer's NAT drops IKE probes. */
+    static final long BEHIND_NAT_MILLIS = 20_000;
+
+    private final ProbeLog probes;
     private final Map<SaKey, Snapshot> snapshots = new HashMap<>();
+
+    /** The time at which each SA was first seen to have sent an unanswered packet. */
+    private final Map<SaKey, Long> waitingSince = new HashMap<>();
+
+    /** The attempts to connect that were stale since each peer's last tunnel, at most three. */
+    private final Map<IpAddress, Set<SaKey>> staleAttempts = new HashMap<>();
+
+    private boolean settled = true;
     private final Map<IkeEndpoint, Long> answers = new HashMap<>();
     private final SortedSet<IkeEndpoint> ikeProbeTargets = new TreeSet<>();
     private final SortedSet<IpAddress> unresponsive = new TreeSet<>();
@@ -77,6 +91,10 @@ public final class StaleSaDetector {
         private static final long NEVER = -1;
     }
 
+    public StaleSaDetector(ProbeLog probes) {
+        this.probes = probes;
+    }
+
     /** Records a reply to an IKE probe. */
     public void answered(IkeEndpoint endpoint) {
         answers.merge(endpoint, 1L, Long::sum);
@@ -88,6 +106,7 @@ public final class StaleSaDetector {
         ikeProbeTargets.clear();
         unresponsive.clear();
         stale.clear();
+        settled = true;
         for (var peer : plan.peers().values()) {
             var connection = peer.connection();
             if (connection != null && connection.initiator()) {
@@ -101,6 +120,14 @@ public final class StaleSaDetector {
             }
         }
         snapshots.keySet().retainAll(seen);
+        waitingSince.keySet().retainAll(seen);
+        staleAttempts
+                .keySet()
+                .removeIf(address ->
+                        plan.peers().values().stream()
+                                .noneMatch(peer ->
+                                        peer.address().equals(address)
+                                                && !PeerSas.with(peer, observed).isEstablished()));
         answers.keySet().retainAll(ikeProbeTargets);
     }
 
@@ -110,11 +137,18 @@ public final class StaleSaDetector {
         var snapshot = snapshots.get(key);
         if (snapshot == null || snapshot.in() != in || out < snapshot.out()) {
             snapshots.put(key, new Snapshot(in, out, now, Snapshot.NEVER, 0));
+            waitingSince.remove(key);
             return;
         }
         boolean connecting = IkeSas.isConnecting(sa);
-        boolean expectsReply = connecting || out - snapshot.out() >= UNANSWERED_THRESHOLD;
-        if (!expectsReply || now - snapshot.since() < IDLE_MILLIS) {
+        var path = probes.quality(peer.address());
+        long waited = out == snapshot.out() ? 0 : now - waitingSince.computeIfAbsent(key, _ -> now);
+        if (!connecting && out - snapshot.out() < UNANSWERED_THRESHOLD - 1 + path.attempts()) {
+            return;
+        }
+        if (now - snapshot.since() < IDLE_MILLIS
+                || (!connecting && waited < path.timeoutMillis())) {
+            settled &= connecting;
             return;
         }
         var endpoint = IkeEndpoint.at(sa);
@@ -122,7 +156,10 @@ public final class StaleSaDetector {
             unresponsive.add(peer.address());
         }
         if (peer.alternates().punch() != null) {
-            return; // The peer's NAT would drop the IKE probe.
+            if (waited >= BEHIND_NAT_MILLIS + path.exchangeMillis()) {
+                stale.add(key);
+            }
+            return;
         }
         ikeProbeTargets.add(endpoint);
         long replies = answers.getOrDefault(endpoint, 0L);
@@ -131,12 +168,32 @@ public final class StaleSaDetector {
                 snapshots.put(
                         key, new Snapshot(in, snapshot.out(), snapshot.since(), replies, out));
             }
-        } else if (replies - snapshot.firstReplyCount() + 1
-                        >= (connecting ? REQUIRED_REPLIES_CONNECTING : REQUIRED_REPLIES)
-                && (connecting || out - snapshot.outAtFirstReply() >= UNANSWERED_WHILE_PROBING)
-                && !awaitsItsRoute(peer, sa)) {
+            return;
+        }
+        replies -= snapshot.firstReplyCount() - 1;
+        if (connecting
+                ? isStuck(peer, key, replies)
+                : replies >= REQUIRED_REPLIES
+                        && out - snapshot.outAtFirstReply()
+                                >= UNANSWERED_WHILE_PROBING - 1 + path.attempts()
+                        && !awaitsItsRoute(peer, sa)) {
             stale.add(key);
         }
+    }
+
+    private boolean isStuck(PeerPlan peer, SaKey key, long replies) {
+        var earlier = staleAttempts.computeIfAbsent(peer.address(), _ -> new HashSet<>());
+        boolean stuck =
+                earlier.contains(key) || replies >= REQUIRED_REPLIES_CONNECTING << earlier.size();
+        if (stuck && earlier.size() < 3) {
+            earlier.add(key);
+        }
+        return stuck;
+    }
+
+    /** Returns whether no tunnel is about to be considered unresponsive. */
+    public boolean isSettled() {
+        return settled;
     }
 
     private static boolean awaitsItsRoute(PeerPlan peer, IkeSa sa) {
@@ -159,7 +216,7 @@ public final class StaleSaDetector {
         return new TreeSet<>(unresponsive);
     }
 
-    /** Returns whether the peer's IKE daemon is reachable but no longer has the IKE SA. */
+    /** Returns whether the peer appears to have lost the IKE SA. */
     public boolean isStale(Daemon daemon, IkeSa sa) {
         return stale.contains(new SaKey(daemon, sa.id()));
     }

@@ -6,6 +6,7 @@ import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSas;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerSas;
 import io.selvedge.paths.sa.SaReconciler;
 import io.selvedge.plan.AlternatePaths;
@@ -26,8 +27,9 @@ import java.util.TreeSet;
  */
 public final class HolePuncher {
     /**
-     * The duration of one hole punching attempt, during which the responder sends about one
-     * datagram per second.
+     * The duration of the first hole punching attempt on a good link, during which the responder
+     * sends about one datagram per second. Retries last three times as long, because the peer's
+     * link may be slow.
      */
     public static final long ATTEMPT_MILLIS = 10_000;
 
@@ -59,11 +61,14 @@ public final class HolePuncher {
     /**
      * Advances all hole punching attempts and returns the endpoints to which a datagram must be
      * sent now.
+     *
+     * @param link the quality of the path to the connector
      */
     public SortedSet<IkeEndpoint> step(
             Plan plan,
             ObservedPaths observed,
             boolean relayed,
+            PathQuality link,
             long now,
             List<PathAction> actions) {
         var punches = new TreeSet<IkeEndpoint>();
@@ -84,7 +89,7 @@ public final class HolePuncher {
                 attempt =
                         established || !hasRelay
                                 ? new Attempt(punch, now, 0, now)
-                                : backOffIfExpired(peer, attempt, observed, now, actions);
+                                : backOffIfExpired(peer, attempt, observed, link, now, actions);
             } else if (established && !isNew) {
                 attempt = new Attempt(punch, now, 0, now);
             } else if (now >= attempt.due()) {
@@ -112,9 +117,11 @@ public final class HolePuncher {
             PeerPlan peer,
             Attempt attempt,
             ObservedPaths observed,
+            PathQuality link,
             long now,
             List<PathAction> actions) {
-        if (now - attempt.since() < ATTEMPT_MILLIS) {
+        long duration = attempt.backoff() == 0 ? ATTEMPT_MILLIS : 3 * ATTEMPT_MILLIS;
+        if (now - attempt.since() < Math.max(duration, 3 * link.exchangeMillis())) {
             return attempt;
         }
         observed.with(peer).stream()

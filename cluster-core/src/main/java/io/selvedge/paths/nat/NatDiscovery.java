@@ -7,6 +7,7 @@ import io.selvedge.model.NatMapping;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSas;
 import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerSas;
 import io.selvedge.paths.StunResult;
 import io.selvedge.plan.PeerPlan;
@@ -69,9 +70,17 @@ public final class NatDiscovery {
                 && answers.size() == queried.size();
     }
 
-    /** Advances NAT discovery and returns the STUN servers to query now. */
+    /**
+     * Advances NAT discovery and returns the STUN servers to query now.
+     *
+     * @param link the quality of the path to the connector
+     */
     public SortedSet<IpAddress> step(
-            Plan plan, ObservedPaths observed, Set<IpAddress> unresponsive, long now) {
+            Plan plan,
+            ObservedPaths observed,
+            Set<IpAddress> unresponsive,
+            PathQuality link,
+            long now) {
         boolean needs =
                 plan.peers().values().stream()
                         .anyMatch(peer ->
@@ -84,7 +93,8 @@ public final class NatDiscovery {
         }
         needed = needs;
         if (!queried.isEmpty()
-                && (answers.size() == queried.size() || now - queriedAt >= TIMEOUT_MILLIS)) {
+                && (answers.size() == queried.size()
+                        || now - queriedAt >= Math.max(TIMEOUT_MILLIS, link.timeoutMillis()))) {
             finishRound(now);
         }
         if (!needed || now < due || !queried.isEmpty()) {

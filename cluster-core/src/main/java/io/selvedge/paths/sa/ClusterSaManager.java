@@ -21,13 +21,13 @@ public final class ClusterSaManager {
     /** The time for which the end that is not preferred waits before it initiates. */
     public static final long INITIATE_DELAY_MILLIS = 2_000;
 
-    /** The time after which an attempt to connect is replaced by one to the next address. */
+    /**
+     * The time after which an attempt to connect is replaced by one to the next address. It grows
+     * each time that all addresses have been tried, because the link may be slow.
+     */
     private static final long ATTEMPT_MILLIS = 6_000;
 
-    /** The number of attempts after which each attempt lasts {@link #SLOW_ATTEMPT_MILLIS}. */
-    private static final int FAST_ATTEMPTS = 10;
-
-    private static final long SLOW_ATTEMPT_MILLIS = 30_000;
+    private static final long MAX_ATTEMPT_MILLIS = 30_000;
 
     /** The longest delay between rejected attempts. It stays within the IKE_AUTH rate limit. */
     private static final long RETRY_MAX_MILLIS = 5_000;
@@ -78,8 +78,13 @@ public final class ClusterSaManager {
                 terminate(sa, "its keys or control addresses are no longer accepted", actions);
             } else if (!IkeSas.isUsable(sa)) {
                 pending = true;
-                boolean slow = attempt != null && attempt.tries() > FAST_ATTEMPTS;
-                if (now - activity.since(sa) >= (slow ? SLOW_ATTEMPT_MILLIS : ATTEMPT_MILLIS)) {
+                int round =
+                        attempt == null
+                                ? 1
+                                : Math.ceilDiv(
+                                        attempt.tries(), Math.max(1, tunnel.outbound().size()));
+                if (now - activity.since(sa)
+                        >= Math.min(round * ATTEMPT_MILLIS, MAX_ATTEMPT_MILLIS)) {
                     terminate(sa, "the remote connector does not respond", actions);
                 } else if (IkeSas.isConnecting(sa)
                         && tunnel.connections()

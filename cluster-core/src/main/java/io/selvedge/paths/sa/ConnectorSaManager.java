@@ -7,6 +7,7 @@ import io.selvedge.paths.IkeSas;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerSas;
+import io.selvedge.paths.liveness.ProbeLog;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import java.util.ArrayList;
@@ -20,7 +21,7 @@ import java.util.Map;
  * be lost instead of being forwarded to the other connector. Runs on connectors. Not thread-safe.
  */
 public final class ConnectorSaManager {
-    private final TransitSaManager transits = new TransitSaManager();
+    private final TransitSaManager transits;
 
     /**
      * The time allowed for a node's latest records to arrive after its tunnel is established. Until
@@ -50,6 +51,10 @@ public final class ConnectorSaManager {
                     count == packets ? lastPacketAt : now,
                     confirmed || (active && now - since >= RECORD_DELAY_MILLIS));
         }
+    }
+
+    public ConnectorSaManager(ProbeLog probes) {
+        transits = new TransitSaManager(probes);
     }
 
     public void step(Plan plan, ObservedPaths observed, long now, List<PathAction> actions) {

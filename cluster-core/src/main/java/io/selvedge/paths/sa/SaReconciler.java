@@ -272,7 +272,7 @@ public final class SaReconciler {
                         terminate(
                                 daemon,
                                 sa,
-                                "the tunnel is unresponsive, but the peer's IKE daemon responds"));
+                                "the tunnel is unresponsive, and the peer appears to have lost it"));
             }
         }
     }

@@ -2,10 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.sa;
 
+import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSas;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerSas;
+import io.selvedge.paths.liveness.ProbeLog;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import java.util.Comparator;
@@ -36,9 +38,9 @@ public final class TransitSaManager {
     private static final long REKEY_GAP_MILLIS = 1_000;
 
     /**
-     * The time allowed for one IKE exchange before the next is started. Exchanges must not overlap,
-     * because CHILD_SA ids are assigned at initiation, and the ids must show which CHILD_SA was
-     * established last.
+     * The least time allowed for one IKE exchange before the next is started. Exchanges must not
+     * overlap, because CHILD_SA ids are assigned at initiation, and the ids must show which
+     * CHILD_SA was established last.
      */
     private static final long EXCHANGE_MILLIS = 1_000;
 
@@ -58,14 +60,24 @@ public final class TransitSaManager {
      */
     private static final int MAX_ATTEMPTS = 2;
 
+    private final ProbeLog probes;
     private final Map<String, TransitSa> established = new HashMap<>();
     private final Map<String, RetryState> attempts = new HashMap<>();
     private @Nullable PeerPlan activeRelay;
     private long newestChildId;
-    private long busyUntil = Long.MIN_VALUE;
+
+    /** The start of the IKE exchange that is in progress, and the fabric address of its peer. */
+    private long exchangeAt;
+
+    private @Nullable IpAddress exchangeWith;
+
     private boolean settled = true;
 
     private record TransitSa(long since, long seenAt, long childId) {}
+
+    public TransitSaManager(ProbeLog probes) {
+        this.probes = probes;
+    }
 
     /** Records which of the peers currently have a CHILD_SA for relayed (transit) traffic. */
     public void observe(List<PeerPlan> peers, Plan plan, ObservedPaths observed, long now) {
@@ -93,7 +105,7 @@ public final class TransitSaManager {
                                 .toList());
         if (highest != newestChildId) {
             newestChildId = highest;
-            busyUntil = Long.MIN_VALUE;
+            exchangeWith = null;
         }
         settled = true;
     }
@@ -138,7 +150,7 @@ public final class TransitSaManager {
             } else if (!planned.isEmpty()) {
                 var last = attempts.get(connection.name());
                 settled &= last != null && last.tries() > MAX_ATTEMPTS;
-                if (now >= busyUntil && RetryState.isDue(last, now) && eligible.test(peer)) {
+                if (mayExchange(now) && RetryState.isDue(last, now) && eligible.test(peer)) {
                     var next =
                             RetryState.after(
                                     last,
@@ -148,7 +160,8 @@ public final class TransitSaManager {
                                             ? RETRY_CONNECTOR_MILLIS
                                             : RETRY_MAX_MILLIS);
                     attempts.put(connection.name(), next);
-                    busyUntil = now + EXCHANGE_MILLIS;
+                    exchangeAt = now;
+                    exchangeWith = peer.address();
                     actions.add(
                             next.tries() % (MAX_ATTEMPTS + 1) == 0
                                     ? SaReconciler.terminate(
@@ -190,8 +203,9 @@ public final class TransitSaManager {
                 established.values().stream()
                         .allMatch(other -> other.childId() <= of(chosen).childId());
         settled &= isNewest && chosen.equals(candidates.getFirst());
-        if (!isNewest && now >= busyUntil && of(chosen).seenAt() == now) {
-            busyUntil = now + EXCHANGE_MILLIS;
+        if (!isNewest && mayExchange(now) && of(chosen).seenAt() == now) {
+            exchangeAt = now;
+            exchangeWith = chosen.address();
             actions.add(
                     new PathAction.Prefer(
                             chosen.daemon(),
@@ -199,6 +213,12 @@ public final class TransitSaManager {
                             Objects.requireNonNull(chosen.connection()).name(),
                             chosen.name() + " is the preferred relay"));
         }
+    }
+
+    private boolean mayExchange(long now) {
+        return exchangeWith == null
+                || now - exchangeAt
+                        >= Math.max(EXCHANGE_MILLIS, probes.quality(exchangeWith).exchangeMillis());
     }
 
     private TransitSa of(PeerPlan peer) {

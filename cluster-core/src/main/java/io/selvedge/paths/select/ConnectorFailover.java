@@ -10,6 +10,7 @@ import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerSas;
 import io.selvedge.paths.liveness.BlackholeDetector;
 import io.selvedge.paths.liveness.ConnectorMonitor;
+import io.selvedge.paths.liveness.ProbeLog;
 import io.selvedge.paths.sa.SaReconciler;
 import io.selvedge.paths.sa.TransitSaManager;
 import io.selvedge.plan.PeerPlan;
@@ -57,7 +58,7 @@ final class ConnectorFailover {
 
     private final ConnectorMonitor monitor = new ConnectorMonitor();
     private final BlackholeDetector blackholes = new BlackholeDetector();
-    private final TransitSaManager transits = new TransitSaManager();
+    private final TransitSaManager transits;
     private final Map<String, ConnectorStatus> statuses = new HashMap<>();
     private SortedSet<IpAddress> monitored = new TreeSet<>();
     private @Nullable ActiveConnectors activeConnectors;
@@ -71,6 +72,10 @@ final class ConnectorFailover {
      * @param probationMillis how long the connector must respond before it is used again
      */
     private record ConnectorStatus(boolean hasTransit, long since, long probationMillis) {}
+
+    ConnectorFailover(ProbeLog probes) {
+        transits = new TransitSaManager(probes);
+    }
 
     boolean answered(IpAddress connector, long now) {
         return monitor.answered(connector, now);

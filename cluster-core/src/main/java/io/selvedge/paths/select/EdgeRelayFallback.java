@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,12 +43,13 @@ final class EdgeRelayFallback {
     private static final long BACKOFF_MAX_MILLIS = 120_000;
 
     private final Map<IpAddress, RetryState> backingOff = new HashMap<>();
-    private final TransitSaManager transits = new TransitSaManager();
+    private final TransitSaManager transits;
     private final ProbeLog probes;
     private List<PeerPlan> candidates = List.of();
 
     EdgeRelayFallback(ProbeLog probes) {
         this.probes = probes;
+        this.transits = new TransitSaManager(probes);
     }
 
     /**
@@ -76,14 +78,13 @@ final class EdgeRelayFallback {
     /**
      * Deletes unresponsive direct tunnels so that their traffic uses the relay edge.
      *
-     * @param probedPeers the peers that this node probes continuously; missing replies from other
-     *     peers are not evidence of a failure
+     * @param notStalled tests whether the lost probes of a peer rule out a stall
      * @return the edge that relays, or null if none is available
      */
     @Nullable PeerPlan takeOver(
             Plan plan,
             ObservedPaths observed,
-            Set<IpAddress> probedPeers,
+            Predicate<PeerPlan> notStalled,
             long now,
             List<PathAction> actions) {
         for (var peer : plan.peers().values()) {
@@ -91,7 +92,7 @@ final class EdgeRelayFallback {
             if (!peer.alternates().edgeRelayRoutes().isEmpty()
                     && tunnels.isEstablished()
                     && tunnels.all().allMatch(each -> each.age().compareTo(MIN_TUNNEL_AGE) >= 0)
-                    && probedPeers.contains(peer.address())
+                    && notStalled.test(peer)
                     && probes.hasTimedOut(peer.address())
                     && isUnresponsive(peer, now)) {
                 backingOff.compute(

@@ -11,6 +11,7 @@ import io.selvedge.paths.NatTraversalActions;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathDecision;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.PeerPath.PathType;
 import io.selvedge.paths.PeerSas;
@@ -50,10 +51,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A direct path is used only after probes through it are answered, because only then is the
  * tunnel known to be installed at both ends. The path is abandoned when it stops responding while
- * the relay still responds. When the planned connection to a peer changes, traffic stays on the old
- * SA until probes verify the new SA. If the two ends have different plans and no relay is
- * available, the traffic common to both plans still passes, including the records that bring the
- * plans into agreement.
+ * the peer responds through the relay, so a stall at either end changes no path. When the planned
+ * connection to a peer changes, traffic stays on the old SA until probes verify the new SA. If the
+ * two ends have different plans and no relay is available, the traffic common to both plans still
+ * passes, including the records that bring the plans into agreement.
  *
  * <p>Each step evaluates the full observed state, so a lost action is requested again. Not
  * thread-safe. Times are milliseconds on a monotonic clock.
@@ -66,15 +67,15 @@ public final class PathSelector {
     static final int TOLERATED_MISSES = 2;
 
     private final ProbeLog probes;
-    private final StaleSaDetector staleSas = new StaleSaDetector();
-    private final ProbeTargetSelector probeSchedule = new ProbeTargetSelector();
-    private final RelaySelector relays = new RelaySelector();
+    private final StaleSaDetector staleSas;
+    private final ProbeTargetSelector probeSchedule;
+    private final RelaySelector relays;
     private final EdgeRelayFallback edgeRelays;
     private final NatDiscovery natDiscovery = new NatDiscovery();
     private final HolePuncher holePuncher = new HolePuncher();
     private final TcpFallback tcpFallback = new TcpFallback();
     private final IkeWorkerFallback workerFallback = new IkeWorkerFallback();
-    private final SaReconciler tunnels = new SaReconciler(staleSas);
+    private final SaReconciler tunnels;
     private final Map<String, PathStateMachine> machines = new HashMap<>();
 
     /**
@@ -83,6 +84,9 @@ public final class PathSelector {
      */
     private final Map<String, Long> probedSaIds = new HashMap<>();
 
+    /** The time since which the probes of each direct path time out, by fabric address. */
+    private final Map<IpAddress, Long> failingSince = new HashMap<>();
+
     private final SortedMap<String, PeerPath> paths = new TreeMap<>();
 
     /** The path MTU to each peer that has a reduced MTU, by fabric address. */
@@ -90,6 +94,10 @@ public final class PathSelector {
 
     public PathSelector(ProbeLog probes) {
         this.probes = probes;
+        this.staleSas = new StaleSaDetector(probes);
+        this.tunnels = new SaReconciler(staleSas);
+        this.probeSchedule = new ProbeTargetSelector(probes);
+        this.relays = new RelaySelector(probes);
         this.edgeRelays = new EdgeRelayFallback(probes);
     }
 
@@ -104,14 +112,17 @@ public final class PathSelector {
         var abandoned = new TreeMap<String, String>();
         var healthyPeers = new HashSet<String>();
         var routes = routes(plan, observed, now, abandoned, healthyPeers);
-        var probedPeers = probeSchedule.step(plan, observed, healthyPeers, now);
+        var probedPeers = probeSchedule.step(plan, observed, now);
         edgeRelays.step(plan, observed, healthyPeers, now, actions);
         var edge =
                 relays.isIsolated()
-                        ? edgeRelays.takeOver(plan, observed, probedPeers, now, actions)
+                        ? edgeRelays.takeOver(
+                                plan, observed, peer -> !mayBeStalled(peer, now), now, actions)
                         : null;
         var byEdge = relayByEdge(edge, plan, observed, routes);
-        var punches = holePuncher.step(plan, observed, isRelayUp(), now, actions);
+        var connector = relays.connector();
+        var link = connector == null ? PathQuality.UNKNOWN : probes.quality(connector.address());
+        var punches = holePuncher.step(plan, observed, isRelayUp(), link, now, actions);
         actions.addAll(
                 tunnels.step(
                         plan,
@@ -132,7 +143,7 @@ public final class PathSelector {
         var natTraversal =
                 new NatTraversalActions(
                         punches,
-                        natDiscovery.step(plan, observed, unresponsive, now),
+                        natDiscovery.step(plan, observed, unresponsive, link, now),
                         NatDiscovery.stunClients(plan, observed),
                         tcpFallback.tcpForwards(),
                         tcpFallback.uplinks(),
@@ -157,6 +168,7 @@ public final class PathSelector {
                 udpBlocked,
                 workerBypassed,
                 relays.isSettled()
+                        && staleSas.isSettled()
                         && edgeRelays.isSettled()
                         && natDiscovery.isSettled()
                         && holePuncher.isSettled());
@@ -393,6 +405,12 @@ public final class PathSelector {
                 probedSaIds.put(peer.name(), tunnels.activeSaId()), tunnels.activeSaId())) {
             probes.forget(peer.address(), now);
         }
+        failingSince.compute(
+                peer.address(),
+                (address, since) ->
+                        probes.hasTimedOut(address)
+                                ? Objects.requireNonNullElse(since, now)
+                                : null);
         boolean routed = !before.isEmpty();
         boolean canRelay = plan.clusterPaths().canRelayTo(peer);
         if (!canRelay) {
@@ -406,7 +424,8 @@ public final class PathSelector {
                         // call, so call it only once the direct path is in use.
                         tunnels.isEstablished()
                                 && routed
-                                && isDownWhileRelayResponds(plan, peer, now),
+                                && isDownWhileRelayResponds(plan, peer, now)
+                                && !mayBeStalled(peer, now),
                         recentReplies(peer, now),
                         tunnels.isPlannedInUse(),
                         isRelayUp() && canRelay);
@@ -462,6 +481,15 @@ public final class PathSelector {
                 .anyMatch(relay -> probes.isUnresponsive(direct.address(), relay.address(), now));
     }
 
+    /**
+     * Returns whether a peer may only have paused. Remote edges get no probes through the relay.
+     */
+    private boolean mayBeStalled(PeerPlan peer, long now) {
+        return !peer.isRemoteEdge()
+                && !probes.answersOnlyThroughRelay(peer.address())
+                && now - failingSince.getOrDefault(peer.address(), now) < PathQuality.STALL_MILLIS;
+    }
+
     private void updatePaths(
             Plan plan,
             ObservedPaths observed,
@@ -488,6 +516,7 @@ public final class PathSelector {
         paths.keySet().retainAll(seen);
         machines.keySet().retainAll(seen);
         probedSaIds.keySet().retainAll(seen);
+        failingSince.keySet().retainAll(addresses);
         probes.retainOnly(addresses);
     }
 

@@ -7,6 +7,7 @@ import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerSas;
+import io.selvedge.paths.liveness.ProbeLog;
 import io.selvedge.paths.sa.ConnectorSaManager;
 import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.plan.IpsecResource;
@@ -25,13 +26,18 @@ import org.jspecify.annotations.Nullable;
  * reachable. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 final class RelaySelector {
-    private final ConnectorFailover failover = new ConnectorFailover();
-    private final ConnectorSaManager handover = new ConnectorSaManager();
+    private final ConnectorFailover failover;
+    private final ConnectorSaManager handover;
 
     private List<PeerPlan> connectors = List.of();
     private @Nullable PeerPlan connector;
     private boolean isolated;
     private Map<String, Long> packetsReceived = Map.of();
+
+    RelaySelector(ProbeLog probes) {
+        failover = new ConnectorFailover(probes);
+        handover = new ConnectorSaManager(probes);
+    }
 
     /**
      * Maintains the tunnels to connectors and updates the selected connector.

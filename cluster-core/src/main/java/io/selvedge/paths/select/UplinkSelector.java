@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Selects one of a host's uplinks by sending IKE probes from each uplink to the IKE daemons of
  * peers. The selector leaves a failing uplink only if another uplink performs better, so nothing
- * changes if all uplinks fail equally. Works in rounds of one second. Not thread-safe.
+ * changes if all uplinks fail equally. Works in rounds of one second, or longer on a slow link. Not
+ * thread-safe.
  */
 public final class UplinkSelector {
     /**

@@ -5,6 +5,7 @@ package io.selvedge.plan.service;
 import io.selvedge.model.HoldDown;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.PathHealth;
+import io.selvedge.paths.PathQuality;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -17,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 public final class FlapDamping {
     /**
      * The time for which a peer must be unresponsive before its link is considered down. It is
-     * longer than a failover to the relay takes.
+     * longer than a failover to the relay or a stall of the link.
      */
-    static final long DOWN_DELAY_MILLIS = 2_000;
+    static final long DOWN_DELAY_MILLIS = PathQuality.STALL_MILLIS;
 
     static final long PROBATION_MILLIS = 2_000;
     static final long PROBATION_MAX_MILLIS = 64_000;

@@ -68,7 +68,8 @@ final class EagerPush {
                 GossipTargetSelector.of(settings, urgent, replicated.all(), neighbourhood.site())
                         .choose(subscribers, from, effects.random);
         if (from == null || replicated.all()) {
-            neighbourhood.scheduleConfirmation(chosen);
+            // Subscribers that were not chosen may be idle, and would poll only much later.
+            neighbourhood.scheduleConfirmation(replicated.all() ? subscribers : chosen);
         }
         return chosen;
     }

@@ -242,6 +242,11 @@ public final class Gossip {
         return neighbourhood.isIdle(ticks);
     }
 
+    /** Polls a few neighbours, from the next tick until they reply. */
+    public void pollSoon() {
+        neighbourhood.pollSoon();
+    }
+
     /** Returns whether a message from the neighbour arrived within the given duration. */
     public boolean wasSeenWithin(Duration window, Subject neighbour, Instant now) {
         var known = neighbourhood.get(neighbour);
@@ -317,6 +322,7 @@ public final class Gossip {
         if (replicated.digest().equals(before)) {
             return;
         }
+        neighbourhood.wake(ticks);
         rejected.clearRetryable();
         for (var scope : records.scopes()) {
             if (!replicated.covers(scope)) {

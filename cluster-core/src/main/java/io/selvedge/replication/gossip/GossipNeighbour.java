@@ -20,7 +20,11 @@ final class GossipNeighbour {
     /** The number of unanswered summaries after which polling of the neighbour backs off. */
     private static final int MAX_UNANSWERED = 3;
 
-    private static final int BACK_OFF_TICKS_MAX = 32;
+    /** The number of unanswered summaries after which the neighbour is assumed to be offline. */
+    private static final int OFFLINE_AFTER = 32;
+
+    private static final int BACK_OFF_TICKS = 4;
+    private static final int OFFLINE_BACK_OFF_TICKS = 120;
 
     /**
      * The factor by which a request from an edge is charged more CPU budget than one from a cloud
@@ -102,6 +106,10 @@ final class GossipNeighbour {
     void update(NeighbourInfo newInfo, @Nullable Throttle limiter) {
         cloudLimiter = limiter;
         info = newInfo;
+        resetBackoff();
+    }
+
+    void resetBackoff() {
         unanswered = 0;
         nextPollTick = 0;
     }
@@ -164,8 +172,7 @@ final class GossipNeighbour {
 
     void markSeen(Instant now) {
         lastSeen = now;
-        unanswered = 0;
-        nextPollTick = 0;
+        resetBackoff();
     }
 
     /**
@@ -184,15 +191,17 @@ final class GossipNeighbour {
         return tick >= nextPollTick;
     }
 
-    boolean hasUnansweredPoll() {
-        return unanswered > 0;
-    }
-
     void markPolled(long tick) {
         unanswered++;
         if (unanswered > MAX_UNANSWERED) {
             nextPollTick =
-                    tick + Backoff.delayAfter(1, unanswered - MAX_UNANSWERED, BACK_OFF_TICKS_MAX);
+                    tick
+                            + Backoff.delayAfter(
+                                    1,
+                                    unanswered - MAX_UNANSWERED,
+                                    unanswered < OFFLINE_AFTER
+                                            ? BACK_OFF_TICKS
+                                            : OFFLINE_BACK_OFF_TICKS);
         }
     }
 

@@ -17,11 +17,13 @@ import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ScopeAcl;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -44,16 +46,19 @@ final class GossipNeighbours {
      */
     private static final int MAX_UNCONFIRMED_POLLS = 32;
 
+    /** The same limit on a node that replicates all scopes, on whose polls idle edges depend. */
+    private static final int MAX_UNCONFIRMED_POLLS_CLOUD = 512;
+
     private static final int RANDOM_POLL_TICKS = 2;
 
     /** The number of ticks without changes to records or neighbours after which a node is idle. */
     static final int IDLE_AFTER_TICKS = 40;
 
-    /**
-     * The factor by which an idle node polls edges less often. A node that receives a change
-     * returns to the normal rate.
-     */
-    static final int IDLE_POLL_FACTOR = 4;
+    /** The number of ticks between two polls of a random neighbour by an idle edge. */
+    static final int IDLE_POLL_TICKS = 120;
+
+    /** The time without a message after which an edge polls a cloud node until it replies. */
+    static final Duration CLOUD_POLL_INTERVAL = Duration.ofSeconds(20);
 
     private final GossipSettings settings;
     private final RecordSet records;
@@ -162,14 +167,18 @@ final class GossipNeighbours {
     }
 
     /**
-     * Selects the neighbours to poll in this tick: those that differ or are unconfirmed, plus
-     * random ones every {@value #RANDOM_POLL_TICKS} ticks. Unresponsive neighbours are polled with
-     * exponential backoff.
+     * Selects the neighbours to poll in this tick: those that differ or are unconfirmed, plus cloud
+     * nodes that have sent nothing recently and, unless the node is idle, random ones. Unresponsive
+     * neighbours are polled with exponential backoff.
      */
     Collection<GossipNeighbour> selectPollTargets(int max, GossipEffects effects) {
         var selected = new LinkedHashSet<GossipNeighbour>();
         selectFirst(differing, (max + 1) / 2, selected, effects);
-        selectFirst(unconfirmed, MAX_UNCONFIRMED_POLLS, selected, effects);
+        selectFirst(
+                unconfirmed,
+                replicated.all() ? MAX_UNCONFIRMED_POLLS_CLOUD : MAX_UNCONFIRMED_POLLS,
+                selected,
+                effects);
         if (revision() != lastRevision || differs()) {
             lastRevision = revision();
             lastChangeTick = effects.tick;
@@ -177,21 +186,23 @@ final class GossipNeighbours {
         if (effects.tick % RANDOM_POLL_TICKS != 0) {
             return selected;
         }
-        boolean idle = effects.tick - lastChangeTick >= IDLE_AFTER_TICKS && selected.isEmpty();
-        int randomCount = Math.max(1, max / 2);
-        if (idle && replicated.all()) {
-            // Cap the count instead of skipping rounds: with many edges, each edge is polled rarely
-            // anyway.
-            selectRandom(
-                    Math.min(randomCount, Math.ceilDiv(all.size(), IDLE_POLL_FACTOR)),
-                    selected,
-                    effects);
-            return selected;
+        if (effects.tick - lastChangeTick < IDLE_AFTER_TICKS) {
+            selectRandom(Math.max(1, max / 2), selected, effects);
+        } else if (!replicated.all() && effects.tick % IDLE_POLL_TICKS == 0) {
+            selectRandom(1, selected, effects);
         }
-        selectRandom(randomCount, selected, effects);
-        if (idle && effects.tick % (IDLE_POLL_FACTOR * RANDOM_POLL_TICKS) != 0) {
-            selected.removeIf(
-                    each -> !each.info().isConnectorOrAuthority() && !each.hasUnansweredPoll());
+        var since =
+                effects.now.minus(
+                        replicated.all()
+                                ? settings.tick().multipliedBy(RANDOM_POLL_TICKS)
+                                : CLOUD_POLL_INTERVAL);
+        for (var each : all) {
+            var seen = each.lastSeen();
+            if (each.info().isConnectorOrAuthority()
+                    && each.mayPoll(effects.tick)
+                    && (seen == null || !seen.isAfter(since))) {
+                selected.add(each);
+            }
         }
         return selected;
     }
@@ -264,6 +275,22 @@ final class GossipNeighbours {
         } else {
             differing.add(with);
         }
+    }
+
+    /** Schedules polls of up to four neighbours, cloud nodes first, regardless of their backoff. */
+    void pollSoon() {
+        all.stream()
+                .sorted(Comparator.comparing(each -> !each.info().isConnectorOrAuthority()))
+                .limit(4)
+                .forEach(each -> {
+                    each.resetBackoff();
+                    unconfirmed.add(each);
+                });
+    }
+
+    /** Ends the idle state, so that random neighbours are polled frequently for a while. */
+    void wake(long tick) {
+        lastChangeTick = tick;
     }
 
     /** Returns whether the only remaining work is to poll random neighbours. */

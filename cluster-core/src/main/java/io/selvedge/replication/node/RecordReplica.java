@@ -162,6 +162,11 @@ public final class RecordReplica {
         return gossip.isIdle();
     }
 
+    /** See {@link Gossip#pollSoon}. */
+    public void pollSoon() {
+        gossip.pollSoon();
+    }
+
     /**
      * Returns the number of rejections since startup by reason. Reasons that never occurred are
      * omitted.

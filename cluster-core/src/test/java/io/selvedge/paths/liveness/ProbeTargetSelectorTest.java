@@ -15,84 +15,36 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that only one end probes an idle tunnel. The other end sends no probes until it suspects a
- * failure.
- */
 class ProbeTargetSelectorTest {
     private static final IpAddress FIRST = Fabrics.fabricAddress(1);
     private static final IpAddress SECOND = Fabrics.fabricAddress(2);
 
-    /** The interval between two probes of the other end, in milliseconds. */
-    private static final long INTERVAL = 2_250;
-
-    private final ProbeTargetSelector schedule = new ProbeTargetSelector();
+    private final ProbeTargetSelector schedule = new ProbeTargetSelector(new ProbeLog());
 
     @Test
-    void bothEndsProbeUnverifiedTunnel() {
-        assertThat(step(1, Set.of(), 0, 0, 0)).containsExactly(SECOND);
-        assertThat(new ProbeTargetSelector().step(plan(2), tunnel(2, 0, 0), Set.of(), 0))
+    void bothEndsProbeEstablishedTunnel() {
+        assertThat(schedule.step(plan(1), tunnel(1, 0, 0), 0)).containsExactly(SECOND);
+        assertThat(schedule.step(plan(2), tunnel(2, 0, 0), 0)).containsExactly(FIRST);
+    }
+
+    @Test
+    void suspectsTunnelWithUnansweredPacketsOncePerCooldown() {
+        int sent = 5 + ProbeTargetSelector.UNANSWERED_THRESHOLD;
+        assertThat(unanswered(5, 0)).isEmpty();
+        assertThat(unanswered(sent - 1, 60_000)).isEmpty();
+        assertThat(unanswered(sent, 61_000)).containsExactly(FIRST);
+        assertThat(unanswered(sent + 9, 62_000)).isEmpty();
+        assertThat(unanswered(sent + 9, 61_000 + ProbeTargetSelector.COOLDOWN_MILLIS))
                 .containsExactly(FIRST);
     }
 
-    @Test
-    void initiatorKeepsProbingHealthyTunnel() {
-        for (int i = 0; i < 100; i++) {
-            assertThat(step(1, Set.of("node2"), i, i, i * INTERVAL)).containsExactly(SECOND);
-        }
-    }
-
-    @Test
-    void responderProbesWhenNoProbesArrive() {
-        for (int i = 0; i < 100; i++) {
-            assertThat(step(2, Set.of("node1"), i, i, i * INTERVAL)).isEmpty();
-        }
-        long last = 99 * INTERVAL;
-        assertThat(step(2, Set.of("node1"), 99, 99, last + ProbeTargetSelector.IDLE_MILLIS - 1))
-                .isEmpty();
-        long idleAt = last + ProbeTargetSelector.IDLE_MILLIS;
-        assertThat(step(2, Set.of("node1"), 99, 99, idleAt)).containsExactly(FIRST);
-        assertThat(
-                        step(
-                                2,
-                                Set.of("node1"),
-                                150,
-                                150,
-                                idleAt + ProbeTargetSelector.SUSPECT_PROBING_MILLIS - 1))
-                .containsExactly(FIRST);
-        assertThat(
-                        step(
-                                2,
-                                Set.of("node1"),
-                                151,
-                                151,
-                                idleAt + ProbeTargetSelector.SUSPECT_PROBING_MILLIS))
-                .isEmpty();
-    }
-
-    @Test
-    void responderProbesWhenPodTrafficIsUnanswered() {
-        assertThat(step(2, Set.of("node1"), 5, 5, 0)).isEmpty();
-        assertThat(
-                        step(
-                                2,
-                                Set.of("node1"),
-                                5,
-                                5 + ProbeTargetSelector.UNANSWERED_THRESHOLD - 1,
-                                500))
-                .isEmpty();
-        assertThat(step(2, Set.of("node1"), 5, 5 + ProbeTargetSelector.UNANSWERED_THRESHOLD, 1_000))
-                .containsExactly(FIRST);
-    }
-
-    private SortedSet<IpAddress> step(
-            int self, Set<String> healthyPeers, long in, long out, long now) {
-        return schedule.step(plan(self), tunnel(self, in, out), healthyPeers, now);
+    private SortedSet<IpAddress> unanswered(long out, long now) {
+        schedule.step(plan(2), tunnel(2, 5, out), now);
+        return schedule.unanswered();
     }
 
     /** Returns the plan of a node. Node 1 is behind NAT, so it is the initiator. */

@@ -87,7 +87,9 @@ class ConnectorFailoverTest {
     void leavesUnresponsiveConnectorWithoutNewHandshake() {
         var edge = settled();
         Predicate<String> other = Predicate.not(edge.preferred()::equals);
-        run(edge, (ConnectorMonitor.MISS_THRESHOLD + 1) * FakeEdge.STEP, other, other);
+        run(edge, FakeEdge.TIMEOUT, other, other);
+        assertThat(edge.done()).as("the connector may only be further away").isEmpty();
+        run(edge, FakeEdge.STEP, other, other);
 
         assertThat(edge.done()).singleElement().isInstanceOf(PathAction.Terminate.class);
         assertThat(edge.activeConnector()).isNotIn(edge.preferred(), "none");

@@ -35,7 +35,7 @@ final class FakeEdge {
     static final long STEP = 80;
 
     /** The time in milliseconds after which an unanswered probe is reported as missed. */
-    private static final long TIMEOUT = 500;
+    static final long TIMEOUT = 500;
 
     private final PathSelector logic = new PathSelector(new ProbeLog());
     private final Plan plan;

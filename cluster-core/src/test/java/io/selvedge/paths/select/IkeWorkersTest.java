@@ -151,7 +151,7 @@ class IkeWorkersTest {
         var decision = logic.step(edge, observe(sa), second * 1_000L);
         decision.ikeProbeTargets().forEach(probe -> logic.onIkeProbeReply(probe, second * 1_000L));
         return decision.actions().stream()
-                .anyMatch(each -> each.cause().contains("the peer's IKE daemon responds"));
+                .anyMatch(each -> each.cause().contains("the peer appears to have lost it"));
     }
 
     /**

@@ -12,6 +12,7 @@ import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathAction.Initiate;
 import io.selvedge.paths.PathAction.Terminate;
 import io.selvedge.paths.PathDecision;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.PeerPath.PathType;
 import io.selvedge.paths.PeerPath.State;
@@ -233,12 +234,31 @@ class PathSelectorTest {
     }
 
     @Test
+    void keepsDirectPathDuringStallOfPeer() {
+        long now = 0;
+        for (; now < PathQuality.STALL_MILLIS; now += 100) {
+            probes.answered(RELAY, 0, now);
+            probes.timedOut(PEER);
+            assertThat(step(direct, routes(), now).abandoned()).isEmpty();
+        }
+        for (int delayed = 3_000; delayed > 0; delayed -= 100) {
+            probes.answeredThroughRelay(PEER, delayed, now);
+        }
+        assertThat(step(direct, routes(), now).abandoned())
+                .as("queued replies count once")
+                .isEmpty();
+
+        assertThat(step(direct, routes(), now + 200).abandoned()).containsOnlyKeys("node2");
+    }
+
+    @Test
     void keepsDirectPathUntilItsProbesTimeOut() {
         step(direct, routes(), 0);
         probes.answered(PEER, 0, 0);
         probes.timedOut(PEER);
         for (int i = 0; i < ProbeLog.MISS_THRESHOLD_NO_TIMEOUT; i++) {
             probes.answered(RELAY, 0, i * 80L);
+            probes.answeredThroughRelay(PEER, 0, i * 80L);
             assertThat(step(direct, routes(), i * 80L).abandoned()).isEmpty();
         }
         probes.timedOut(PEER);
@@ -250,6 +270,7 @@ class PathSelectorTest {
         step(direct, routes(), 0);
         for (int i = 0; i < ProbeLog.MISS_THRESHOLD_NO_TIMEOUT; i++) {
             probes.answered(RELAY, 0, i * 80L);
+            probes.answeredThroughRelay(PEER, 0, i * 80L);
             step(direct, routes(), i * 80L);
         }
         probes.answered(RELAY, 0, 1_600);
@@ -589,6 +610,7 @@ class PathSelectorTest {
         var decision = step(direct, routes(), 0);
         for (int i = 1; i <= times; i++) {
             probes.answered(RELAY, 0, i * 200L);
+            probes.answeredThroughRelay(PEER, 0, i * 200L);
             probes.timedOut(PEER);
             decision = step(direct, routes(), i * 200L);
         }

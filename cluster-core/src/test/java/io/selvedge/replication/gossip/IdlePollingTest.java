@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests that an idle node polls other edges less often until it receives a new record. */
+/** Tests that an idle node polls less often until it receives a new record. */
 class IdlePollingTest {
     private static final int TICKS = 32;
 
@@ -26,7 +26,7 @@ class IdlePollingTest {
         assertThat(polledIn(TICKS)).hasSizeGreaterThanOrEqualTo(TICKS / 2);
         var _ = polledIn(GossipNeighbours.IDLE_AFTER_TICKS);
 
-        assertThat(polledIn(TICKS)).hasSize(TICKS / 2 / GossipNeighbours.IDLE_POLL_FACTOR);
+        assertThat(polledIn(3 * GossipNeighbours.IDLE_POLL_TICKS)).hasSize(3);
         assertThat(node.gossip.isIdle()).isTrue();
 
         node.push(TestGossip.peer(1), TestGossip.record(1, 1));
@@ -35,11 +35,17 @@ class IdlePollingTest {
     }
 
     @Test
-    void pollsCloudNodeAtNormalRateWhenIdle() {
+    void pollsCloudNodeRarelyWhenIdleUntilReplyIsLost() {
         node.addSubscriber(1, new NeighbourInfo("s1", GossipRateLimitTier.AUTHORITY));
         var _ = polledIn(2 * GossipNeighbours.IDLE_AFTER_TICKS);
 
-        assertThat(polledIn(TICKS)).hasSize(TICKS / 2);
+        assertThat(polledIn(400)).as("polls in 200 s").hasSizeBetween(9, 13);
+
+        int unanswered = 0;
+        for (int tick = 0; tick < 80; tick++) {
+            unanswered += (int) node.tick().stream().filter(Gossip.Send.class::isInstance).count();
+        }
+        assertThat(unanswered).as("polls in 40 s").isGreaterThan(8);
     }
 
     /**

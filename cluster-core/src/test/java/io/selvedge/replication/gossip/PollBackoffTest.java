@@ -34,7 +34,10 @@ class PollBackoffTest {
 
         var counts = countPolls(200, TestGossip.peer(1));
 
-        assertThat(counts.get(TestGossip.peer(2))).isBetween(6, 14);
+        assertThat(counts.get(TestGossip.peer(2))).as("every 2 s for a minute").isBetween(28, 36);
+        assertThat(countPolls(600, TestGossip.peer(1)).get(TestGossip.peer(2)))
+                .as("then every minute")
+                .isBetween(4, 6);
         assertThat(counts.get(TestGossip.peer(1))).isGreaterThan(180);
     }
 

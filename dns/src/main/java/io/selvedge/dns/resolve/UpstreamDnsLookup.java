@@ -24,13 +24,14 @@ import org.jspecify.annotations.Nullable;
  * one is queried, and the first answer from any of them is used.
  */
 final class UpstreamDnsLookup {
+    /** Also applies on a slow link, where a longer interval would leave too few attempts. */
     static final long RETRY_MILLIS = 700;
 
     /**
      * The overall timeout of an upstream lookup. It is shorter than the five seconds that pod
      * resolvers wait.
      */
-    static final long TIMEOUT_MILLIS = 3_000;
+    static final long TIMEOUT_MILLIS = 4_500;
 
     private final Request request;
     private final List<Upstream> remaining;

@@ -291,7 +291,7 @@ class DnsForwarderTest {
         io.advanceMillis(UpstreamDnsLookup.TIMEOUT_MILLIS);
 
         assertThat(io.ask("www.shop.svc.cluster.local").summary())
-                .isEqualTo("NOERROR, 30 www.example.org., 97 192.0.2.80");
+                .isEqualTo("NOERROR, 30 www.example.org., 96 192.0.2.80");
         assertThat(unanswered.summary()).isEqualTo("NOERROR, 30 db.example.org.");
     }
 

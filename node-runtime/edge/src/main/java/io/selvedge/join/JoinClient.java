@@ -11,6 +11,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.function.UnaryOperator;
@@ -43,7 +44,7 @@ public final class JoinClient implements AutoCloseable {
      */
     public static final String CA_HEADER = "Selvedge-Ca";
 
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
 
     /**
      * The timeout for the response to a join request. It is longer than the authority needs to
@@ -51,6 +52,12 @@ public final class JoinClient implements AutoCloseable {
      */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofMinutes(2);
 
+    /**
+     * The time after which a broken connection suggests that the link was too slow for the server.
+     */
+    private static final Duration SLOW_REQUEST = Duration.ofSeconds(15);
+
+    private static final int MAX_SLOW_ATTEMPTS = 6;
     private static final int OK = 200;
 
     /** The HTTP status with which the server reports a temporary failure. */
@@ -97,7 +104,7 @@ public final class JoinClient implements AutoCloseable {
         for (var address : invitation.addresses()) {
             HttpResponse<String> response;
             try {
-                response = send(address, path, request);
+                response = sendWithRetries(address, path, request);
             } catch (InterruptedIOException stopped) {
                 throw stopped;
             } catch (IOException unreached) {
@@ -120,6 +127,24 @@ public final class JoinClient implements AutoCloseable {
     @Override
     public void close() {
         client.close();
+    }
+
+    /** Repeats a request that the server has cut off. A repeated request gets the same response. */
+    private HttpResponse<String> sendWithRetries(String address, String path, String request)
+            throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            long start = System.nanoTime();
+            try {
+                return send(address, path, request);
+            } catch (HttpTimeoutException | InterruptedIOException unanswered) {
+                throw unanswered;
+            } catch (IOException broken) {
+                if (attempt == MAX_SLOW_ATTEMPTS
+                        || System.nanoTime() - start < SLOW_REQUEST.toNanos()) {
+                    throw broken;
+                }
+            }
+        }
     }
 
     private HttpResponse<String> send(String address, String path, String request)

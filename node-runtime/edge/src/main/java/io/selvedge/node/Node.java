@@ -31,6 +31,7 @@ import io.selvedge.node.dns.PodDnsMonitor;
 import io.selvedge.node.install.DataFormatVersionCheck;
 import io.selvedge.node.install.SysctlBackup;
 import io.selvedge.node.metrics.MetricsServer;
+import io.selvedge.node.paths.PodActivity;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.paths.ProbeRate;
 import io.selvedge.node.reconcile.FileWatch;
@@ -211,9 +212,10 @@ public final class Node implements LivenessCheck, AutoCloseable {
                         settings.dns(), settings.dataDir(), statusRegistry, dnsFallback, podDns);
         var daemons = IkeDaemons.of(settings, identity, why -> reporting.repaired("ipsec", why));
         daemons.watch(kernel);
+        var activity = new PodActivity(MonotonicClock::nowMillis);
         var uplinks =
                 identity.grant().isEdge()
-                        ? new UplinkController(settings, kernel::changes, statusRegistry)
+                        ? new UplinkController(settings, kernel::changes, statusRegistry, activity)
                         : null;
         var wiring =
                 new NodeWiring(
@@ -228,7 +230,8 @@ public final class Node implements LivenessCheck, AutoCloseable {
                         kernel,
                         dns,
                         probes,
-                        new ProbeRate(MonotonicClock::nowMillis, PRESSURE::isHigh),
+                        new ProbeRate(MonotonicClock::nowMillis, PRESSURE::isHigh, activity),
+                        activity,
                         ServicesWiring.podWatch(settings));
         long started = System.nanoTime();
         var core = core(settings, identity);

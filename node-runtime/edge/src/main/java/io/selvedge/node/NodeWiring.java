@@ -14,9 +14,9 @@ import io.selvedge.driver.ip.PathRouteDriver;
 import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.HostNatRulesDriver;
+import io.selvedge.driver.nft.NftAlarm;
 import io.selvedge.driver.nft.NftBlockedPorts;
 import io.selvedge.driver.nft.NftDriver;
-import io.selvedge.driver.nft.NftPacketLossAlarm;
 import io.selvedge.driver.nft.NodeAddressNatRules;
 import io.selvedge.driver.nft.TunnelPolicer;
 import io.selvedge.model.Cidr;
@@ -33,6 +33,7 @@ import io.selvedge.node.paths.IcmpProber;
 import io.selvedge.node.paths.IcmpProber.Purpose;
 import io.selvedge.node.paths.PathController;
 import io.selvedge.node.paths.PathsActor;
+import io.selvedge.node.paths.PodActivity;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.paths.ProbeRate;
 import io.selvedge.node.paths.UdpIkeProber;
@@ -84,6 +85,7 @@ record NodeWiring(
         DnsController dns,
         ProbeCounts probes,
         ProbeRate probeRate,
+        PodActivity activity,
         PodWatch pods)
         implements NodeGuardian.Wiring {
     @Override
@@ -162,17 +164,18 @@ record NodeWiring(
                         probers(Purpose.PATH, probeRate),
                         probers(
                                 Purpose.CONNECTOR,
-                                new ProbeRate(MonotonicClock::nowMillis, () -> false)),
+                                new ProbeRate(MonotonicClock::nowMillis, () -> false, activity)),
                         kind ->
                                 probers(
                                         kind == ClusterProbe.SLOW
                                                 ? Purpose.IDLE_CLUSTER
                                                 : Purpose.CLUSTER,
-                                        new ProbeRate(MonotonicClock::nowMillis, () -> false)),
+                                        new ProbeRate(MonotonicClock::nowMillis)),
                         UdpIkeProber::new,
                         reflected ->
                                 new HostNatTraversal(
                                         settings.stunPort(), reflected, statusRegistry.faults()),
+                        activity,
                         InstantSource.system()),
                 statusRegistry,
                 Node.PRESSURE::isHigh,
@@ -194,9 +197,9 @@ record NodeWiring(
     public Behavior<HealthActor.Command> health(Consumer<NodeInput> core) {
         var host = new CommandRunner(List.of());
         if (identity.grant().isConnector()) {
-            armAlarm(
-                    NftPacketLossAlarm.UNRELAYED,
-                    new RelayDropTracer(host, statusRegistry.faults()));
+            armAlarm(NftAlarm.UNRELAYED, new RelayDropTracer(host, statusRegistry.faults()));
+        } else if (identity.grant().isEdge()) {
+            activity.monitoredIf(armAlarm(NftAlarm.TRAFFIC, activity::record)::isInstalled);
         }
         return HealthActor.create(
                 new HealthActor.Dependencies(
@@ -210,12 +213,11 @@ record NodeWiring(
                                         near ? Purpose.IN_CLOUD : Purpose.HEALTH,
                                         probes.counting(Purpose.HEALTH, listener),
                                         near
-                                                ? new ProbeRate(
-                                                        MonotonicClock::nowMillis, () -> false)
+                                                ? new ProbeRate(MonotonicClock::nowMillis)
                                                 : probeRate),
                         UdpIkeProber::new,
                         kernel::onForeignRule,
-                        listener -> armAlarm(NftPacketLossAlarm.UNANSWERED, listener),
+                        listener -> armAlarm(NftAlarm.UNANSWERED, listener),
                         probeRate::startFastMode,
                         Node.PRESSURE::isHigh,
                         hostChecks(host),
@@ -256,10 +258,13 @@ record NodeWiring(
                         statusRegistry));
     }
 
-    private void armAlarm(NftPacketLossAlarm alarm, Runnable listener) {
-        var armed = alarm.arm(new CommandRunner(List.of()), listener);
+    private NftAlarm.Armed armAlarm(NftAlarm alarm, Runnable listener) {
+        var armed =
+                alarm.arm(
+                        new CommandRunner(List.of()), () -> statusRegistry.host().plan(), listener);
         kernel.onQuotaDepleted(alarm.tableName(), armed::fire);
         kernel.onChange(armed::rearm);
+        return armed;
     }
 
     @Override

@@ -67,7 +67,7 @@ class NodeAnswersTest {
                         identity,
                         statusRegistry,
                         () -> false,
-                        (_, _, _) -> List.of())) {
+                        (_, _, _, _) -> List.of())) {
             return Node.answer(line, status, http, cluster);
         }
     }

@@ -13,6 +13,7 @@ import io.selvedge.plan.policy.PolicyConnection.End;
 import io.selvedge.plan.policy.PolicyEvaluator;
 import io.selvedge.plan.policy.PolicyPod;
 import io.selvedge.plan.policy.PolicyResource;
+import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.world.InvariantViolation;
 import io.selvedge.sim.world.SimNode;
 import io.selvedge.sim.world.SimPolicies;
@@ -317,7 +318,8 @@ public final class NetworkPolicyChecks {
         var target = fabricAddress(to);
         return source != null
                 && target != null
-                && world.packetTracer().wouldAnswer(from.number(), source, target, false);
+                && world.packetTracer()
+                        .wouldAnswer(from.number(), source, target, OverlayPacket.Kind.ECHO);
     }
 
     private static @Nullable IpAddress fabricAddress(SimNode node) {

@@ -40,6 +40,9 @@ public record OverlayPacket(
          * An ICMP echo request or reply that may use only the direct tunnel. Between control
          * addresses, it uses the host's relay instead.
          */
-        DIRECT_ECHO
+        DIRECT_ECHO,
+
+        /** An ICMP echo request or reply that uses the relay if it can. */
+        RELAYED_ECHO
     }
 }

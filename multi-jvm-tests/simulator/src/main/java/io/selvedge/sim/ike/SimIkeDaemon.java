@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * retransmission and dead peer detection settings that Selvedge configures for charon.
  */
 public final class SimIkeDaemon {
-    private static final long DPD_MILLIS = 4_000;
-    private static final int MAX_TRIES = 10;
+    private static final long DPD_MILLIS = 20_000;
+    private static final int MAX_TRIES = 13;
 
     private final VirtualTimeScheduler timeline;
     private final SimUnderlay underlay;

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param pathOnlyCidrs the prefixes for which the IKE daemon's own routes are bypassed
  * @param probeRules whether probes of direct tunnels are routed into those tunnels
  * @param probeStops whether such probes are dropped when there is no direct tunnel
+ * @param relayProbeRule whether probes through the relay bypass the path routes
  * @param pods the CIDRs of the pod network; empty if there is no pod network
  * @param verdictCache a mutable cache of the filter's verdicts
  */
@@ -44,6 +45,7 @@ public record KernelTables(
         List<Cidr> pathOnlyCidrs,
         boolean probeRules,
         boolean probeStops,
+        boolean relayProbeRule,
         List<Cidr> pods,
         OverlayTables overlay,
         Map<Flow, Boolean> verdictCache) {
@@ -81,6 +83,7 @@ public record KernelTables(
         var pathOnlyCidrs = new ArrayList<Cidr>();
         boolean probeRules = false;
         boolean probeStops = false;
+        boolean relayProbeRule = false;
         for (var resource : host.ip().installed()) {
             switch (resource) {
                 case IpResource.UnreachableRoute(var to) -> unreachable.add(to);
@@ -89,6 +92,8 @@ public record KernelTables(
                 case IpResource.RuleToMain(var to, var priority)
                         when priority == HostNetworkSettings.DAEMON_BYPASS_PRIORITY ->
                         pathOnlyCidrs.add(to);
+                case IpResource.ProbeRule rule when rule.tos() == IpResource.RELAY_PROBE_TOS ->
+                        relayProbeRule = true;
                 case IpResource.ProbeRule _ -> probeRules = true;
                 case IpResource.ProbeRejectRule _ -> probeStops = true;
                 default -> {}
@@ -114,6 +119,7 @@ public record KernelTables(
                 pathOnlyCidrs,
                 probeRules,
                 probeStops,
+                relayProbeRule,
                 pods,
                 OverlayTables.of(host),
                 new HashMap<>());

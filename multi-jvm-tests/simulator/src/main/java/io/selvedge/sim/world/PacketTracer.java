@@ -166,8 +166,7 @@ public final class PacketTracer {
     }
 
     /** Returns whether an ICMP echo request would be answered now, without changing any state. */
-    public boolean wouldAnswer(int from, IpAddress source, IpAddress to, boolean direct) {
-        var kind = direct ? OverlayPacket.Kind.DIRECT_ECHO : OverlayPacket.Kind.ECHO;
+    public boolean wouldAnswer(int from, IpAddress source, IpAddress to, OverlayPacket.Kind kind) {
         int target = ownerOf(from, to);
         return target >= 0
                 && send(from, new OverlayPacket(source, to, kind, 84, null)) instanceof Delivered
@@ -181,8 +180,8 @@ public final class PacketTracer {
      * @param survives whether both the request and the reply escape random packet loss
      * @return whether the request is answered
      */
-    boolean probe(int from, IpAddress source, IpAddress to, boolean direct, boolean survives) {
-        var kind = direct ? OverlayPacket.Kind.DIRECT_ECHO : OverlayPacket.Kind.ECHO;
+    boolean probe(
+            int from, IpAddress source, IpAddress to, OverlayPacket.Kind kind, boolean survives) {
         var echo = new OverlayPacket(source, to, kind, 84, null);
         if (!survives) {
             if (egress(hosts.get(from), echo) instanceof Tunneled(var daemon, var sa)) {
@@ -266,6 +265,13 @@ public final class PacketTracer {
             if (tables.probeStops()) {
                 return new Blocked("no direct tunnel");
             }
+        }
+        var relayed =
+                packet.kind() == OverlayPacket.Kind.RELAYED_ECHO && tables.relayProbeRule()
+                        ? host.relay().outbound(packet.source(), to)
+                        : null;
+        if (relayed != null) {
+            return new Tunneled(host.relay(), relayed);
         }
         var path = tables.pathRules().contains(to.isV6()) ? tables.path(to) : null;
         if (path != null) {

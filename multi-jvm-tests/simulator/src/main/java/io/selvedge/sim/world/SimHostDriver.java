@@ -7,6 +7,7 @@ import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeEffect.ReconcileKind;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.paths.PathController;
+import io.selvedge.node.paths.PodActivity;
 import io.selvedge.node.paths.ProbeRate;
 import io.selvedge.node.reconcile.ReconcileStage;
 import io.selvedge.node.reconcile.Reconciler;
@@ -61,7 +62,7 @@ final class SimHostDriver {
         if (direct != null) {
             stages.add(ReconcileStage.dependent("ipsec-direct", direct, Plan::direct));
         }
-        var pathProbeRate = new ProbeRate(node.clock()::monotonicMillis, () -> false);
+        var pathProbeRate = new ProbeRate(node.clock()::monotonicMillis);
         reconciler =
                 new Reconciler(
                         stages,
@@ -69,7 +70,7 @@ final class SimHostDriver {
                         new ActiveFaults(),
                         new Heartbeats(node.clock()::monotonicMillis),
                         node.clock());
-        var connectorProbeRate = new ProbeRate(node.clock()::monotonicMillis, () -> false);
+        var connectorProbeRate = new ProbeRate(node.clock()::monotonicMillis);
         ikeProber = new SimIkeProber(node);
         traversal = new SimNatTraversal(node);
         paths =
@@ -85,7 +86,7 @@ final class SimHostDriver {
                                         new SimProber(
                                                 node,
                                                 source,
-                                                tos != 0,
+                                                tos,
                                                 listener,
                                                 pathProbeRate,
                                                 SimProber.PATH_MILLIS),
@@ -93,7 +94,7 @@ final class SimHostDriver {
                                         new SimProber(
                                                 node,
                                                 source,
-                                                false,
+                                                0,
                                                 listener,
                                                 connectorProbeRate,
                                                 SimProber.CONNECTOR_MILLIS),
@@ -102,6 +103,7 @@ final class SimHostDriver {
                                                 new SimProber(node, source, listener, kind),
                                 ikeProber::withListener,
                                 traversal::withListener,
+                                new PodActivity(node.clock()::monotonicMillis),
                                 node.clock()),
                         node.clock()::monotonicMillis,
                         this::runPathTask);

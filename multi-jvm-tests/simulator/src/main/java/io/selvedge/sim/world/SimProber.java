@@ -7,7 +7,9 @@ import io.selvedge.node.paths.IcmpProber;
 import io.selvedge.node.paths.ProbeRate;
 import io.selvedge.node.paths.Prober;
 import io.selvedge.paths.ClusterProbe;
-import io.selvedge.paths.RttEstimator;
+import io.selvedge.paths.PathEstimator;
+import io.selvedge.plan.IpResource;
+import io.selvedge.sim.ike.OverlayPacket;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -37,12 +39,12 @@ final class SimProber implements Prober {
     /** The size of a probe with the headers of its tunnel. */
     private static final int PACKET_BYTES = 106;
 
-    private final Map<IpAddress, RttEstimator> estimators = new HashMap<>();
+    private final Map<IpAddress, PathEstimator> estimators = new HashMap<>();
     private final long idleIntervalMillis;
 
     private final SimNode node;
     private final IpAddress source;
-    private final boolean direct;
+    private final OverlayPacket.Kind kind;
     private final IcmpProber.Listener listener;
     private final ProbeRate probeRate;
     private final Runnable onAlert = this::restart;
@@ -55,14 +57,19 @@ final class SimProber implements Prober {
     SimProber(
             SimNode node,
             IpAddress source,
-            boolean direct,
+            int tos,
             IcmpProber.Listener listener,
             ProbeRate probeRate,
             long idleIntervalMillis) {
         this.idleIntervalMillis = idleIntervalMillis;
         this.node = node;
         this.source = source;
-        this.direct = direct;
+        this.kind =
+                switch (tos) {
+                    case IpResource.PROBE_TOS -> OverlayPacket.Kind.DIRECT_ECHO;
+                    case IpResource.RELAY_PROBE_TOS -> OverlayPacket.Kind.RELAYED_ECHO;
+                    default -> OverlayPacket.Kind.ECHO;
+                };
         this.listener = listener;
         this.probeRate = probeRate;
         probeRate.addListener(onAlert);
@@ -73,9 +80,9 @@ final class SimProber implements Prober {
         this(
                 node,
                 source,
-                kind.tos() != 0,
+                kind.tos(),
                 listener,
-                new ProbeRate(node.clock()::monotonicMillis, () -> false),
+                new ProbeRate(node.clock()::monotonicMillis),
                 kind.periodMillis());
         clusterProbe = kind;
         probeRate.removeListener(onAlert);
@@ -120,10 +127,9 @@ final class SimProber implements Prober {
             int target = world.packetTracer().ownerOf(node.number(), address);
             if (target >= 0 && world.underlay().isShaped(node.number(), target)) {
                 probeOverShapedLink(address, target, survives);
-            } else if (world.packetTracer()
-                    .probe(node.number(), source, address, direct, survives)) {
+            } else if (world.packetTracer().probe(node.number(), source, address, kind, survives)) {
                 answering.add(address);
-                node.later(world.roundTripMillis(), () -> listener.answered(address));
+                node.later(world.roundTripMillis(), () -> listener.answered(address, 0));
             } else {
                 node.later(timeoutMillis(address), () -> listener.missed(address));
                 if (answering.remove(address)) {
@@ -146,18 +152,18 @@ final class SimProber implements Prober {
         var underlay = node.world().underlay();
         long sentAt = node.clock().monotonicMillis();
         var answered = new AtomicBoolean();
-        boolean routed = tracer.wouldAnswer(node.number(), source, address, direct);
-        tracer.probe(node.number(), source, address, direct, false); // counts the request
+        boolean routed = tracer.wouldAnswer(node.number(), source, address, kind);
+        tracer.probe(node.number(), source, address, kind, false); // counts the request
         Runnable arrived =
                 () -> {
                     if (routed
                             && watched.contains(address)
-                            && tracer.probe(node.number(), source, address, direct, survives)) {
+                            && tracer.probe(node.number(), source, address, kind, survives)) {
                         double millis = (double) (node.clock().monotonicMillis() - sentAt);
                         answered.set(true);
                         answering.add(address);
                         estimators
-                                .computeIfAbsent(address, _ -> new RttEstimator())
+                                .computeIfAbsent(address, _ -> new PathEstimator())
                                 .addSample(millis);
                         listener.answered(address, millis);
                     }

@@ -11,6 +11,7 @@ import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.plan.service.FlapDamping;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
+import io.selvedge.sim.ike.OverlayPacket;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -115,8 +116,9 @@ final class SimServiceDriver {
             if (own != null
                     && node.world()
                             .packetTracer()
-                            .wouldAnswer(node.number(), own, peer.address(), false)) {
-                probeHistory.answered(peer.address(), now);
+                            .wouldAnswer(
+                                    node.number(), own, peer.address(), OverlayPacket.Kind.ECHO)) {
+                probeHistory.answered(peer.address(), 0, now);
             } else {
                 probeHistory.missed(peer.address(), now);
             }

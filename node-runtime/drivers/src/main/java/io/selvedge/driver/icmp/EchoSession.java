@@ -10,7 +10,7 @@ import io.selvedge.driver.icmp.IcmpPinger.Echo;
 import io.selvedge.driver.icmp.IcmpPinger.EchoListener;
 import io.selvedge.driver.icmp.IcmpPinger.Series;
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.RttEstimator;
+import io.selvedge.paths.PathEstimator;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -33,7 +33,7 @@ final class EchoSession {
     /** The number of unexpected packets after which other sessions get their turn. */
     private static final int MAX_UNEXPECTED = 16;
 
-    private static final long MAX_WAIT_NANOS = MILLISECONDS.toNanos(RttEstimator.MAX_MILLIS);
+    private static final long MAX_WAIT_NANOS = MILLISECONDS.toNanos(PathEstimator.MAX_MILLIS);
 
     private final CommandRunner namespace;
     private final Series series;

@@ -221,12 +221,13 @@ record IpBatch(
                     case IpResource.UnderlayRule near ->
                             "iif %s to %s lookup main".formatted(near.from(), near.to());
                     case IpResource.RuleToTable(_, var table, _) -> "lookup " + table;
-                    case IpResource.ProbeRule(var from, var table, _) ->
-                            probes(from) + "lookup " + table;
+                    case IpResource.ProbeRule each ->
+                            probes(each.from(), each.tos()) + "lookup " + each.table();
                     case IpResource.ProbeReplyRule reply ->
                             "from %s oif %s lookup %d"
                                     .formatted(reply.from(), reply.device(), reply.table());
-                    case IpResource.ProbeRejectRule(var from, _) -> probes(from) + "unreachable";
+                    case IpResource.ProbeRejectRule(var from, _) ->
+                            probes(from, IpResource.PROBE_TOS) + "unreachable";
                     case IpResource.SourceRule source ->
                             "from %s lookup %d".formatted(source.from(), source.table());
                     case IpResource.NonDefaultRoutesRule _ -> "lookup main suppress_prefixlength 0";
@@ -337,8 +338,8 @@ record IpBatch(
                         HostNetworkSettings.PROBE_TABLE);
     }
 
-    private static String probes(IpAddress from) {
-        return "from %s tos 0x%02x ".formatted(from, IpResource.PROBE_TOS);
+    private static String probes(IpAddress from, int tos) {
+        return "from %s tos 0x%02x ".formatted(from, tos);
     }
 
     static String rule(String selector, int priority) {

@@ -357,7 +357,8 @@ final class IpJsonParser {
         if (text(rule, "iif").equals(HostNetworkSettings.OVERLAY_DEVICE)) {
             return Stream.of(new IpResource.InboundOverlayRule(v6, priority));
         }
-        if (number(rule, "tos") == IpResource.PROBE_TOS) {
+        if (number(rule, "tos") == IpResource.PROBE_TOS
+                || number(rule, "tos") == IpResource.RELAY_PROBE_TOS) {
             var from = IpAddress.parse(text(rule, "src"));
             return text(rule, "action").equals("unreachable")
                     ? Stream.of(new IpResource.ProbeRejectRule(from, priority))

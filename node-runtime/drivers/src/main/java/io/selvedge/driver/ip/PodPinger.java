@@ -22,16 +22,21 @@ public record PodPinger(CommandRunner host, ProbeNamespace probe) {
      *
      * @param source the fabric address to send from on a node without pods, or null to send from
      *     the probe pod
+     * @param timeoutMillis the time to wait for each reply, if it is longer than a second
      * @return the round-trip time of each request in milliseconds, which is negative if there was
-     *     no reply within a second
+     *     no reply in time
      */
-    public List<Double> send(@Nullable IpAddress source, IpAddress to, int count)
+    public List<Double> send(@Nullable IpAddress source, IpAddress to, int count, int timeoutMillis)
             throws IOException {
         var format = EchoFormat.of(source, EchoFormat.USUAL_PAYLOAD_BYTES);
         return new SocketPinger(source == null ? probe.inside() : host)
                         .send(
                                 new IcmpPinger.Series(
-                                        format, List.of(to), count, PERIOD_MILLIS, TIMEOUT_MILLIS))
+                                        format,
+                                        List.of(to),
+                                        count,
+                                        PERIOD_MILLIS,
+                                        Math.max(TIMEOUT_MILLIS, timeoutMillis)))
                         .stream()
                         .sorted(Comparator.comparingLong(IcmpPinger.Echo::round))
                         .map(echo -> Math.round(echo.millis() * 1_000) / 1_000.0)

@@ -50,6 +50,7 @@ public final class CharonDaemon {
     private final CharonRouteRestorer routing;
     private final IkeCpuSchedulingTuner batching =
             new IkeCpuSchedulingTuner(new CommandRunner(List.of()));
+    private final CharonQueueLimiter queues;
     private final @Nullable CharonDaemon predecessor;
     private final Consumer<String> onRepair;
     private @Nullable IOException startFailure;
@@ -107,6 +108,7 @@ public final class CharonDaemon {
                         new CommandRunner(settings.launcher()),
                         settings.device(),
                         settings.interfaceId());
+        this.queues = new CharonQueueLimiter(new CommandRunner(settings.launcher()));
         this.routing = new CharonRouteRestorer(settings, onRepair);
         this.predecessor = predecessor;
         this.onRepair = onRepair;
@@ -250,14 +252,32 @@ public final class CharonDaemon {
      */
     void recordPacketCount(long packets) {
         try {
+            queues.recordPacketCount(packets, System.nanoTime() / 1_000_000);
             batching.recordPacketCount(
                     packets,
                     System.nanoTime() / 1_000_000,
                     () -> esp() == EspBackend.USERSPACE ? process() : null);
         } catch (IOException noProgram) {
             LOG.atInfo().log(
-                    "failed to change the scheduling policy of the IKE daemon: {}",
-                    noProgram.getMessage());
+                    "failed to adapt to the load of the IKE daemon: {}", noProgram.getMessage());
+        }
+    }
+
+    /** Records how many connections the daemon has loaded or is about to load. */
+    void recordConnections(int count) {
+        queues.recordConnections(count);
+    }
+
+    /** Limits the daemon's packet queues, if necessary by killing it. Call this every second. */
+    void limitQueues() {
+        var overloaded =
+                queues.check(() -> !unverified && esp() == EspBackend.USERSPACE ? process() : null);
+        if (overloaded != null) {
+            synchronized (this) {
+                kill(
+                        overloaded,
+                        "has queued more packets than it can encrypt, probably for a pod that sends UDP too fast");
+            }
         }
     }
 

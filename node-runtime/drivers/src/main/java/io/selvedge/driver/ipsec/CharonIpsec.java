@@ -106,6 +106,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
                 observed.add("connection " + name);
             }
         }
+        charon.recordConnections(observed.size());
         return observed;
     }
 
@@ -140,6 +141,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
             }
         }
         int loaded = diff.add().isEmpty() ? 0 : countRemainingConnections(diff);
+        charon.recordConnections(loaded + diff.add().size());
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpsecResource.Connection connection) {
                 var message = ViciLoadConnRequest.of(connection, charon.settings(), esp, loaded++);
@@ -236,6 +238,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
 
     @Override
     public List<IkeSa> listSas() throws IOException {
+        charon.limitQueues();
         var sas = new ArrayList<IkeSa>();
         try {
             for (var event : streamSas()) {

@@ -74,7 +74,7 @@ public record CharonSettings(
                 launcher,
                 500,
                 4500,
-                220,
+                HostNetworkSettings.RELAY_TABLE,
                 BEFORE_MAIN,
                 HostNetworkSettings.RELAY_DEVICE);
     }
@@ -125,7 +125,7 @@ public record CharonSettings(
                 List.of(),
                 0,
                 0,
-                220,
+                HostNetworkSettings.RELAY_TABLE,
                 BEFORE_MAIN,
                 HostNetworkSettings.RELAY_DEVICE);
     }
@@ -203,10 +203,10 @@ public record CharonSettings(
           port_nat_t = %d
           routing_table = %d
           routing_table_prio = %d
-          # Declare a peer dead after about 20 s, and reconnect within 2 s of its return.
+          # Give up an exchange after about 25 s, and reconnect within 2 s of its return.
           retransmit_timeout = 1.0
           retransmit_base = 1.4
-          retransmit_tries = 9
+          retransmit_tries = 12
           retransmit_limit = 2
           make_before_break = yes
           # A peer could otherwise direct IKE packets to any address (RFC 5685).

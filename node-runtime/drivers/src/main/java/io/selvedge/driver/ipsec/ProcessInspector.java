@@ -134,6 +134,26 @@ record ProcessInspector(long pid) {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
+    /** Returns the file descriptors of the process's UDP sockets. */
+    List<Integer> udpDescriptors() throws IOException {
+        var sockets =
+                udpSockets()
+                        .map(each -> "socket:[" + each.inode() + "]")
+                        .collect(Collectors.toSet());
+        return openFiles().stream()
+                .filter(file -> sockets.contains(file.target()))
+                .map(file -> Integer.valueOf(file.number()))
+                .toList();
+    }
+
+    /** Returns the resident memory of the process in bytes, or 0 if it has exited. */
+    long residentBytes() throws IOException {
+        return lines("status")
+                .filter(line -> line.startsWith("VmRSS:"))
+                .mapToLong(line -> 1_024 * Long.parseLong(line.replaceAll("\\D", "")))
+                .sum();
+    }
+
     /**
      * Describes the other process that is bound to a UDP port, or returns null if the port is free.
      */

@@ -67,7 +67,8 @@ final class ViciLoadConnRequest {
                         .list("proposals", List.of(IKE_PROPOSAL))
                         .put("encap", "yes")
                         .put("mobike", "no")
-                        .put("dpd_delay", "4s")
+                        // Health probes arrive more often, so a working tunnel sends no DPD.
+                        .put("dpd_delay", "20s")
                         .put("keyingtries", "0")
                         .put("unique", "never")
                         .put("rekey_time", Integer.toString(rekeySeconds(connection.name())))

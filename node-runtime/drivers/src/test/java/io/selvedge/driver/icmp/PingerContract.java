@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.driver.icmp.IcmpPinger.Echo;
 import io.selvedge.driver.icmp.IcmpPinger.Series;
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.RttEstimator;
+import io.selvedge.paths.PathEstimator;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -89,7 +89,7 @@ abstract class PingerContract {
     @Test
     void waitsForAdaptiveTimeoutEvenAfterSeriesIsStopped() throws IOException {
         var release = delayNextReply();
-        var listener = new Recorder(RttEstimator.MAX_MILLIS);
+        var listener = new Recorder(PathEstimator.MAX_MILLIS);
         var stop = pinger().start(new Series(EMPTY, List.of(PEER), 2, 60_000, 10), 0, listener);
         pause();
 

@@ -93,6 +93,10 @@ public final class DoctorCommand implements Callable<Integer> {
         return node.number("healthy") == node.number("tunnels");
     }
 
+    private static String withUnit(JsonFieldReader node, String field, String unit) {
+        return node.fields().get(field) instanceof Number value ? value + unit : "";
+    }
+
     private static String policyFindings(JsonFieldReader answer) {
         var findings = new StringBuilder();
         answer.texts("policyErrors").forEach(each -> findings.append("! %s%n".formatted(each)));
@@ -105,7 +109,7 @@ public final class DoctorCommand implements Callable<Integer> {
             ClusterTable clusters,
             String policyFindings,
             List<String> problems) {
-        var table = new TextTable("NODE", "HEALTH", "TUNNELS", "RECORDS");
+        var table = new TextTable("NODE", "HEALTH", "TUNNELS", "RECORDS", "RTT", "LOSS");
         var findings = new StringBuilder();
         for (var node : nodes) {
             var name = node.text("node");
@@ -117,7 +121,9 @@ public final class DoctorCommand implements Callable<Integer> {
                             ? "%d of %d healthy"
                                     .formatted(node.number("healthy"), node.number("tunnels"))
                             : "",
-                    problem.isEmpty() ? node.flag("current") ? "synced" : "outdated" : "");
+                    problem.isEmpty() ? node.flag("current") ? "synced" : "outdated" : "",
+                    withUnit(node, "roundTripMillis", " ms"),
+                    withUnit(node, "lossPercent", "%"));
             findings.append(problem.isEmpty() ? "" : "! %s%n".formatted(problem));
             if (problem.isEmpty() && !node.flag("current")) {
                 findings.append(

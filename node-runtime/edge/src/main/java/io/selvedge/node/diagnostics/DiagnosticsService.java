@@ -106,7 +106,8 @@ public final class DiagnosticsService {
      */
     @FunctionalInterface
     public interface EchoSender {
-        List<Double> echo(@Nullable IpAddress source, IpAddress to, int count) throws IOException;
+        List<Double> echo(@Nullable IpAddress source, IpAddress to, int count, int timeoutMillis)
+                throws IOException;
     }
 
     /** Thrown when a diagnostic query fails. Has an HTTP status code and a message for the user. */

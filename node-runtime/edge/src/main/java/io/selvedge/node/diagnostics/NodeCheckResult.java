@@ -37,6 +37,9 @@ import org.jspecify.annotations.Nullable;
  * @param own the health of the node itself
  * @param tcpFallback whether a tunnel of the node uses TCP encapsulation
  * @param networkPolicy the enforcement of network policies, or null if not reported
+ * @param roundTripMillis the round-trip time of the fastest working tunnel to or from a connector,
+ *     or null if there is none
+ * @param lossPercent the loss of that tunnel, or null
  */
 record NodeCheckResult(
         String node,
@@ -51,7 +54,9 @@ record NodeCheckResult(
         @Nullable String problem,
         Verdict own,
         @Nullable PolicySummary networkPolicy,
-        boolean tcpFallback) {
+        boolean tcpFallback,
+        @Nullable Long roundTripMillis,
+        @Nullable Long lossPercent) {
     /**
      * The health of a node without the problems that its peers cause.
      *
@@ -126,7 +131,9 @@ record NodeCheckResult(
                 reason,
                 Verdict.UNKNOWN,
                 null,
-                false);
+                false,
+                null,
+                null);
     }
 
     /**
@@ -170,6 +177,7 @@ record NodeCheckResult(
                         .map(PeerPlan::name)
                         .filter(peer -> !isHealthy(health.get(peer)))
                         .toList();
+        var link = statusRegistry.link();
         var host = statusRegistry.host();
         boolean current =
                 host.fullyApplied()
@@ -189,7 +197,9 @@ record NodeCheckResult(
                 Verdict.of(OwnHealth.of(statusRegistry)),
                 PolicySummary.local(statusRegistry),
                 statusRegistry.paths().peers().values().stream()
-                        .anyMatch(path -> path.details().tcp()));
+                        .anyMatch(path -> path.details().tcp()),
+                link.isMeasured() ? Math.round(link.roundTripMillis()) : null,
+                link.isMeasured() ? Math.round(100 * link.loss()) : null);
     }
 
     /** Returns the error that describes the fault of a component, if the node has that fault. */
@@ -237,7 +247,9 @@ record NodeCheckResult(
                 null,
                 Verdict.of(reply),
                 PolicySummary.of(reply),
-                reply.flag("tcpFallback"));
+                reply.flag("tcpFallback"),
+                reply.count("roundTripMillis"),
+                reply.count("lossPercent"));
     }
 
     /** Returns the fields of the reply to a cloud node. */
@@ -265,6 +277,8 @@ record NodeCheckResult(
         fields.put("problem", problem);
         fields.put("networkPolicy", networkPolicy == null ? null : networkPolicy.fields());
         fields.put("tcpFallback", tcpFallback);
+        fields.put("roundTripMillis", roundTripMillis);
+        fields.put("lossPercent", lossPercent);
         return fields;
     }
 }

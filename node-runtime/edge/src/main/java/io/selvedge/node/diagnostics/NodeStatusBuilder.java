@@ -18,6 +18,7 @@ import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.UplinkState;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.PathHealth;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.ConnectorRanker;
@@ -216,6 +217,11 @@ public final class NodeStatusBuilder {
                 known == null || known.lastReplyAt() == HealthProbeHistory.ProbeSummary.NEVER
                         ? null
                         : (MonotonicClock.nowMillis() - known.lastReplyAt()) / 1000.0);
+        var path = known == null ? PathQuality.UNKNOWN : known.quality();
+        tunnel.put(
+                "roundTripMillis",
+                path.isMeasured() ? Math.round(10 * path.roundTripMillis()) / 10.0 : null);
+        tunnel.put("lossPercent", path.isMeasured() ? Math.round(100 * path.loss()) : null);
         var fault = known == null ? null : known.fault();
         tunnel.put(
                 "fault",

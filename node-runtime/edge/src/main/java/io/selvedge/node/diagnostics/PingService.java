@@ -10,6 +10,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
 import io.selvedge.node.diagnostics.PeerRequest.Echo;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
+import io.selvedge.paths.PathQuality;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -28,11 +29,8 @@ final class PingService {
     private static final String PROBLEM = "problem";
     private static final String MILLISECONDS = "milliseconds";
 
-    /**
-     * The number of pings in each round of a connectivity check. The second round runs only if the
-     * first gets no reply, because a single lost packet does not prove an outage.
-     */
-    private static final List<Integer> ROUND_COUNTS = List.of(1, 2);
+    /** The maximum number of pings with which a check confirms that its first ping was lost. */
+    private static final int MAX_REPEATS = 10;
 
     private final RemoteNodeClient remoteNodes;
     private final DiagnosticsService.EchoSender pods;
@@ -115,7 +113,14 @@ final class PingService {
         if (!from.equals(self) && !DiagnosticsService.isCloud(state, self)) {
             return Optional.empty();
         }
-        for (var count : ROUND_COUNTS) {
+        int attempts =
+                Math.max(
+                        quality(state, target).attempts(),
+                        remoteNodes
+                                .statusRegistry()
+                                .quality(DiagnosticsService.name(state, from))
+                                .attempts());
+        for (var count : List.of(1, Math.clamp(attempts, 2, MAX_REPEATS))) {
             var reply = sendPings(state, from, new Echo(target, count));
             if (!reply.text(PROBLEM).isEmpty()) {
                 return Optional.empty();
@@ -149,11 +154,26 @@ final class PingService {
                     own.podCidrs().isEmpty() || cloud(state).usesForeignCni(own)
                             ? Cidr.gatewayFor(address, own.podCidrs()).orElse(own.fabricAddress())
                             : null;
-            return Map.of(MILLISECONDS, pods.echo(source, address, request.count()));
+            return Map.of(
+                    MILLISECONDS,
+                    pods.echo(
+                            source,
+                            address,
+                            request.count(),
+                            quality(state, address).timeoutMillis()));
         } catch (IOException failed) {
             return Map.of(
                     PROBLEM, own.name() + " failed to send the pings: " + failed.getMessage());
         }
+    }
+
+    /**
+     * Returns the quality of the path to the node that has an address, or else to the connector.
+     */
+    private PathQuality quality(ViewAndPlan state, IpAddress address) {
+        var status = remoteNodes.statusRegistry();
+        var node = ConnectivityExplainer.find(state.view(), address.toString());
+        return node == null ? status.link() : status.quality(DiagnosticsService.name(state, node));
     }
 
     private UntrustedReply sendPings(ViewAndPlan state, Subject from, Echo request) {

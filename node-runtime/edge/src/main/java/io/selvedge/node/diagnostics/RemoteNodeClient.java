@@ -28,6 +28,12 @@ record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport)
      */
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
+    /** The longest time that is added to the timeout for a slow link. */
+    private static final long MAX_EXTRA_MILLIS = 20_000;
+
+    /** The time that is added for a node that this node does not probe. */
+    private static final long UNKNOWN_LINK_MILLIS = 3_000;
+
     /** The maximum number of nodes that are queried concurrently. */
     private static final int MAX_CONCURRENT = 64;
 
@@ -98,8 +104,15 @@ record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport)
                 request instanceof PeerRequest.Echo
                         ? TIMEOUT.multipliedBy(4)
                         : healthy ? TIMEOUT.multipliedBy(2) : TIMEOUT;
+        // A query may have to reconnect, and its segments may be lost.
+        long slowLink =
+                health == null
+                        ? UNKNOWN_LINK_MILLIS
+                        : Math.min(
+                                2 * statusRegistry.quality(grant.name()).exchangeMillis(),
+                                MAX_EXTRA_MILLIS);
         return transport
-                .query(grant.fabricAddress(), request.line(), timeout)
+                .query(grant.fabricAddress(), request.line(), timeout.plusMillis(slowLink))
                 .thenApply(UntrustedReply::parse)
                 .thenApply(answer)
                 .exceptionally(failure ->

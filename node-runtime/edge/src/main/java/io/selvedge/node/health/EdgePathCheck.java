@@ -4,7 +4,7 @@ package io.selvedge.node.health;
 
 import io.selvedge.driver.icmp.EchoFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
-import io.selvedge.driver.nft.NftPacketLossAlarm;
+import io.selvedge.driver.nft.NftAlarm;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.status.StatusRegistry;
@@ -196,6 +196,11 @@ final class EdgePathCheck implements HostCheck {
         if (!running.isEmpty()) {
             var pods = Objects.requireNonNull(byFabricAddress.get(running.getFirst()));
             lastResponders.put(hop, pods);
+            var format = EchoFormat.of(hop.source(), NftAlarm.AGENT_PROBE_BYTES);
+            var patient = new IcmpPinger.Series(format, List.of(pods.gateway()), 10, 50, 3_500);
+            if (pinger.send(patient).stream().anyMatch(IcmpPinger.Echo::isAnswered)) {
+                return null; // The link is too slow for the short timeout, or has loss.
+            }
             return ("pods cannot reach edges: the pod network %s does not respond via %s on %s,"
                             + " although its edge is running; check 'ip route get %s' on this node,"
                             + " and run selvedge doctor on the connector")
@@ -207,7 +212,7 @@ final class EdgePathCheck implements HostCheck {
     /** Returns the addresses that respond to one of at most {@code attempts} pings. */
     private SortedSet<IpAddress> ping(IpAddress from, Collection<IpAddress> to, int attempts)
             throws IOException {
-        var format = EchoFormat.of(from, NftPacketLossAlarm.AGENT_PROBE_BYTES);
+        var format = EchoFormat.of(from, NftAlarm.AGENT_PROBE_BYTES);
         return pinger.responders(format, to, attempts, attempts == 1 ? 1_000 : 500);
     }
 }

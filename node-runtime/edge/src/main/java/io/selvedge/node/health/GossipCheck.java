@@ -29,17 +29,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that this host lets gossip pass between fabric addresses. Health probes do not show this,
- * because they use pod addresses and the forward hook. The check observes the node's regular
- * gossip, after a firewall change and when no gossip has arrived for a while.
+ * because they use pod addresses and the forward hook. The check requests a gossip exchange and
+ * observes it, after a firewall change and when no gossip has arrived for a while.
  */
 final class GossipCheck implements HostCheck {
 
     static final String COMPONENT = "replication";
 
-    /**
-     * The time without gossip after which the check runs. An idle node polls at least every 4 s.
-     */
-    private static final long QUIET_MILLIS = 8_000;
+    /** The time without gossip after which the check runs. An idle node polls every 20 s. */
+    private static final long QUIET_MILLIS = 35_000;
 
     /** The time for which datagrams are counted. */
     private static final Duration WINDOW = Duration.ofMillis(2_500);
@@ -140,6 +138,7 @@ final class GossipCheck implements HostCheck {
         Map<Selector, NftCheckpoints.Counts> counts;
         try (var checkpoints =
                 NftCheckpoints.open(host, NftCheckpoints.GOSSIP_TABLE, selectors, List.of())) {
+            status.gossipRequested().set(true);
             LockSupport.parkNanos(WINDOW.toNanos());
             counts = checkpoints.read();
         }

@@ -26,11 +26,13 @@ import io.selvedge.node.timer.AdaptiveTicker;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.PathHealth;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.liveness.LatencyClassifier;
+import io.selvedge.paths.sa.RetryState;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.service.FlapDamping;
@@ -158,7 +160,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private final DiagnosisCache diagnoses = new DiagnosisCache();
     private final DiagnosisQueue tasks;
     private final Map<ProberKey, Prober> probers = new HashMap<>();
-    private final PathMtus pathMtus = new PathMtus();
+    private final PathMtus pathMtus;
     private final TcpUdpProbe tcpUdpProbe = new TcpUdpProbe();
     private final ProbeTargets probeTargets;
     private final HealthEvaluator evaluator;
@@ -176,6 +178,9 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private @Nullable Plan plan;
     private long evaluatedAt;
 
+    /** Limits the fast probes that confirm a latency change, which jitter requests constantly. */
+    private @Nullable RetryState latencyCheck;
+
     /** Whether the published time of a peer's last reply is outdated. */
     private boolean hasNewReplies;
 
@@ -189,6 +194,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         super(context);
         this.deps = deps;
         this.timers = timers;
+        this.pathMtus = new PathMtus(deps.statusRegistry().flightRecorder()::hasTraffic);
         this.probeTargets = new ProbeTargets(deps.host(), deps.pod());
         this.evaluator =
                 new HealthEvaluator(
@@ -210,10 +216,6 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         deps.onSynRetransmit().accept(() -> self.tell(new SynRetransmitted()));
         this.listener =
                 new IcmpProber.Listener() {
-                    @Override
-                    public void answered(IpAddress address) {
-                        answered(address, 0);
-                    }
 
                     @Override
                     public void answered(IpAddress address, double millis) {
@@ -301,16 +303,21 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private Behavior<Command> onAnswered(ProbeAnswered answer) {
         boolean wasHealthy =
                 history.of(answer.address(), nowMillis()).health() == PathHealth.HEALTHY;
-        history.answered(answer.address(), nowMillis());
+        history.answered(answer.address(), answer.millis(), nowMillis());
         hasNewReplies = true;
         int distance = latencies.of(answer.address());
         // Probe faster to confirm a latency change, unless the host is overloaded (which inflates
         // round-trip times) or has no services that use the latency.
         if (!deps.busy().getAsBoolean()
                 && latencies.answered(answer.address(), answer.millis(), nowMillis())
-                && deps.statusRegistry().serviceState().locality() != null) {
+                && deps.statusRegistry().serviceState().locality() != null
+                && RetryState.isDue(latencyCheck, nowMillis())) {
+            latencyCheck = RetryState.after(latencyCheck, nowMillis(), 1_000, 600_000);
             probers.values()
                     .forEach(prober -> prober.probeFast(new TreeSet<>(Set.of(answer.address()))));
+        }
+        if (distance != latencies.of(answer.address())) {
+            latencyCheck = null;
         }
         if (!wasHealthy || distance != latencies.of(answer.address())) {
             ticker.wake();
@@ -411,7 +418,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
             if (path != null
                     && (health.health() == PathHealth.HEALTHY
                             || pathMtus.podFault(peer.name()) != null)) {
-                requestMtuSearch(current, peer, path);
+                requestMtuSearch(current, peer, path, health.quality());
             }
             healths.put(peer.name(), health);
             deps.statusRegistry().flightRecorder().observe(health);
@@ -460,11 +467,15 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private void reportPeers(Plan current, Map<String, PeerHealth> healths) {
         var now = new HashMap<Subject, FlapDamping.ProbeResult>();
         for (var peer : current.peers().values()) {
+            var target = probeTargets.of(current, peer).getFirst().target();
+            var reported = Objects.requireNonNull(healths.get(peer.name())).health();
+            // Services avoid a path that stalls or loses packets, if they have a choice.
+            var immediate = history.of(target, nowMillis()).health();
+            boolean worse = immediate != PathHealth.UNKNOWN && immediate.compareTo(reported) < 0;
             now.put(
                     peer.peer(),
                     new FlapDamping.ProbeResult(
-                            Objects.requireNonNull(healths.get(peer.name())).health(),
-                            latencies.of(probeTargets.of(current, peer).getFirst().target())));
+                            worse ? immediate : reported, latencies.of(target)));
         }
         if (!now.equals(lastPeerReport)) {
             lastPeerReport = now;
@@ -517,25 +528,46 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         for (var peer : current.peers().values()) {
             for (var probeTarget : probeTargets.of(current, peer)) {
                 if (probeTargets.isFromPod(probeTarget)
-                        && history.of(probeTarget.target(), nowMillis()).health()
-                                == PathHealth.HEALTHY) {
+                        && isAnswering(history.of(probeTarget.target(), nowMillis()).health())) {
                     pinged.add(probeTarget.target());
                 }
             }
         }
         var due = tcpUdpProbe.due(pinged, nowMillis());
         if (!due.isEmpty()) {
+            int timeout =
+                    due.stream()
+                            .mapToInt(
+                                    each -> history.of(each, nowMillis()).quality().timeoutMillis())
+                            .max()
+                            .orElse(0);
             tasks.request(
                     tcpUdpProbe.isUrgent(due.getFirst()),
                     tcpUdpProbe.checkedAt(due.getFirst()),
-                    () -> () -> TcpUdpProbe.unanswered(deps.pod(), due),
-                    unanswered -> tcpUdpProbe.storeResults(due, unanswered, nowMillis()));
+                    () -> () -> TcpUdpProbe.unanswered(deps.pod(), due, timeout),
+                    unanswered -> {
+                        // Lost pings then distinguish a stall from a blocked protocol.
+                        if (unanswered.keySet().stream()
+                                .anyMatch(each ->
+                                        !tcpUdpProbe.hasFailed(each)
+                                                && history.of(each, nowMillis())
+                                                                .quality()
+                                                                .attempts()
+                                                        == 1)) {
+                            deps.probeFaster().run();
+                        }
+                        tcpUdpProbe.storeResults(due, unanswered, nowMillis());
+                    });
         }
     }
 
+    private static boolean isAnswering(PathHealth health) {
+        return health == PathHealth.HEALTHY || health == PathHealth.DEGRADED;
+    }
+
     /** Requests a path MTU measurement for the tunnel to a peer, if a measurement is due. */
-    private void requestMtuSearch(Plan current, PeerPlan peer, PeerPath path) {
-        if (pathMtus.isDue(path, nowMillis())) {
+    private void requestMtuSearch(Plan current, PeerPlan peer, PeerPath path, PathQuality quality) {
+        if (!quality.isSuspect() && pathMtus.isDue(path, nowMillis())) {
             tasks.request(
                     false,
                     pathMtus.measuredAt(path),
@@ -546,7 +578,8 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                                         .filter(probeTargets::isFromPod)
                                         .toList();
                         return () ->
-                                PmtuSearch.of(probeTargets.betweenNodes(current, peer), podTargets);
+                                new PmtuSearch(quality)
+                                        .of(probeTargets.betweenNodes(current, peer), podTargets);
                     },
                     mtus -> {
                         if (pathMtus.store(path, mtus, nowMillis())) {

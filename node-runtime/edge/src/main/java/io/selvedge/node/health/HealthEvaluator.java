@@ -8,6 +8,7 @@ import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.HealthProbeHistory.ProbeSummary;
 import io.selvedge.paths.PathHealth;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
@@ -17,6 +18,7 @@ import io.selvedge.plan.Plan;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -41,6 +43,9 @@ record HealthEvaluator(
     private static final List<String> REQUIRED_COMPONENTS =
             List.of("routes", "filter", "plan", "ipsec", "ipsec-direct");
 
+    /** The loss that exceeds that of two links with the highest supported loss. */
+    private static final double MAX_LOSS = 0.8;
+
     private static final Fault NO_TUNNEL =
             new Fault(
                     Step.TUNNEL,
@@ -63,41 +68,45 @@ record HealthEvaluator(
         if (path != null && path.state() != PeerPath.State.UP) {
             return health(peer, PathHealth.DOWN, summary, withoutTunnel(peer, first));
         }
-        if (summary.health() == PathHealth.HEALTHY) {
-            var failedTarget = failedTarget(all);
-            if (failedTarget != null) {
-                return health(
-                        peer, PathHealth.DEGRADED, summary, reason(peer, Kind.PING, failedTarget));
-            }
-            var lost = tcpUdpProbe.blockedProtocol(first.target());
-            if (lost != null) {
-                var diagnosed = reason(peer, lost, first);
-                return health(
-                        peer,
-                        PathHealth.DEGRADED,
-                        summary,
-                        diagnosed == null ? PathDiagnoser.protocolFault(lost) : diagnosed);
-            }
-            var mtuFault =
-                    path == null || path.type() == PeerPath.PathType.RELAY
-                            ? null
-                            : pathMtus.podFault(peer.name());
-            if (mtuFault != null) {
-                return health(peer, PathHealth.DEGRADED, summary, mtuFault);
+        boolean replied = summary.lastReplyAt() != ProbeSummary.NEVER;
+        if (summary.health() == PathHealth.DOWN) {
+            var cause = reason(peer, Kind.PING, first);
+            // A cause on this host rules out a stall.
+            if (summary.outage() || (cause != null && cause.step().isOnThisHost())) {
+                return health(peer, PathHealth.DOWN, summary, cause);
             }
         }
-        var fault =
-                switch (summary.health()) {
-                    case DOWN -> reason(peer, Kind.PING, first);
-                    case DEGRADED ->
-                            new Fault(
-                                    Step.REMOTE,
-                                    "%d of the most recent probes were lost"
-                                            .formatted(summary.missed()));
-                    case HEALTHY -> nonFatalFault(peer, path, first);
-                    case UNKNOWN -> summary.equals(ProbeSummary.NONE) ? null : NO_PROBES;
-                };
-        return health(peer, summary.health(), summary, fault);
+        if (summary.health() == PathHealth.UNKNOWN || !replied) {
+            return health(peer, PathHealth.UNKNOWN, summary, replied ? NO_PROBES : null);
+        }
+        var failedTarget = failedTarget(all);
+        if (failedTarget != null) {
+            return health(
+                    peer, PathHealth.DEGRADED, summary, reason(peer, Kind.PING, failedTarget));
+        }
+        var fault = partialFault(peer, path, first, summary.quality());
+        return fault == null
+                ? health(peer, PathHealth.HEALTHY, summary, nonFatalFault(peer, path, first))
+                : health(peer, PathHealth.DEGRADED, summary, fault);
+    }
+
+    /** Returns the reason why only some traffic passes although probes are answered, or null. */
+    private @Nullable Fault partialFault(
+            PeerPlan peer, @Nullable PeerPath path, ProbeTarget target, PathQuality quality) {
+        var lost = tcpUdpProbe.blockedProtocol(target.target(), quality);
+        if (lost != null) {
+            return Objects.requireNonNullElse(
+                    reason(peer, lost, target), PathDiagnoser.protocolFault(lost));
+        }
+        if (quality.loss() >= MAX_LOSS) {
+            return new Fault(
+                    Step.REMOTE,
+                    "%d%% of the probes are lost; check the links of both nodes, and whether a pod overloads them"
+                            .formatted(Math.round(100 * quality.loss())));
+        }
+        return path == null || path.type() == PeerPath.PathType.RELAY
+                ? null
+                : pathMtus.podFault(peer.name());
     }
 
     /**
@@ -137,7 +146,7 @@ record HealthEvaluator(
 
     private static PeerHealth health(
             PeerPlan peer, PathHealth health, ProbeSummary summary, @Nullable Fault fault) {
-        return new PeerHealth(peer.name(), health, summary.lastReplyAt(), fault);
+        return new PeerHealth(peer.name(), health, summary.lastReplyAt(), fault, summary.quality());
     }
 
     /**
@@ -199,8 +208,7 @@ record HealthEvaluator(
         return all.stream()
                 .skip(1)
                 .filter(probeTarget ->
-                        history.of(probeTarget.target(), millis.getAsLong()).health()
-                                == PathHealth.DOWN)
+                        history.of(probeTarget.target(), millis.getAsLong()).outage())
                 .findFirst()
                 .orElse(null);
     }

@@ -265,7 +265,7 @@ final class PathDiagnoser {
         }
         pinged.forEach((from, targets) -> sendAsync(() -> ping(from, targets)));
         connected.forEach((from, targets) ->
-                sendAsync(() -> TcpUdpProbe.unanswered(from.commands(), targets)));
+                sendAsync(() -> TcpUdpProbe.unanswered(from.commands(), targets, 0)));
     }
 
     private static void ping(ProbeSource from, List<IpAddress> targets) throws IOException {

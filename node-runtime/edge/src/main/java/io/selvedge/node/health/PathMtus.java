@@ -9,6 +9,7 @@ import io.selvedge.paths.PeerPath;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,8 +17,10 @@ import org.jspecify.annotations.Nullable;
  * are milliseconds on a monotonic clock.
  */
 final class PathMtus {
-    /** The interval between two MTU measurements on one path. */
+    /** The interval between two MTU measurements on a path with traffic. */
     private static final long INTERVAL_MILLIS = 60_000;
+
+    private static final long IDLE_INTERVAL_MILLIS = 1_800_000;
 
     /** The delay before an inconclusive MTU measurement is repeated. */
     private static final long RETRY_MILLIS = 20_000;
@@ -30,6 +33,7 @@ final class PathMtus {
 
     private static final Result UNRESTRICTED = new Result(0, 0);
 
+    private final Predicate<String> hasTraffic;
     private final Map<String, Measurement> measurements = new HashMap<>();
 
     /**
@@ -38,8 +42,14 @@ final class PathMtus {
      * @param pathSince the time at which the measured path was selected; a new path needs a new
      *     measurement
      * @param at the time of the measurement
+     * @param conclusive whether the measurement may be repeated late if the path is idle
      */
-    private record Measurement(Result result, long pathSince, long at) {}
+    private record Measurement(Result result, long pathSince, long at, boolean conclusive) {}
+
+    /** Creates a schedule, given a test for whether the path to a named peer has traffic. */
+    PathMtus(Predicate<String> hasTraffic) {
+        this.hasTraffic = hasTraffic;
+    }
 
     void retain(Set<String> peers) {
         measurements.keySet().retainAll(peers);
@@ -54,7 +64,9 @@ final class PathMtus {
         return path.type() != PeerPath.PathType.RELAY
                 && (known == null
                         || known.pathSince() != path.sinceMillis()
-                        || now - known.at() > INTERVAL_MILLIS);
+                        || now - known.at() > IDLE_INTERVAL_MILLIS
+                        || (now - known.at() > INTERVAL_MILLIS
+                                && (!known.conclusive() || hasTraffic.test(path.peer()))));
     }
 
     /**
@@ -71,7 +83,7 @@ final class PathMtus {
         long backdated = now - INTERVAL_MILLIS + RETRY_MILLIS;
         measurements.put(
                 path.peer(),
-                new Measurement(resultFor(path.peer()), path.sinceMillis(), backdated));
+                new Measurement(resultFor(path.peer()), path.sinceMillis(), backdated, false));
     }
 
     /** Schedules new measurements for all peers after a change that may block large packets. */
@@ -79,7 +91,7 @@ final class PathMtus {
         long backdated = now - INTERVAL_MILLIS + RECHECK_MILLIS;
         measurements.replaceAll((_, known) ->
                 new Measurement(
-                        known.result(), known.pathSince(), Math.min(known.at(), backdated)));
+                        known.result(), known.pathSince(), Math.min(known.at(), backdated), false));
     }
 
     /** Stores a measurement and returns whether the tunnel's MTU has changed. */
@@ -89,7 +101,8 @@ final class PathMtus {
         }
         boolean changed = result.tunnel() != resultFor(path.peer()).tunnel();
         long at = result.pods() == 0 ? now : now - INTERVAL_MILLIS + RETRY_MILLIS;
-        measurements.put(path.peer(), new Measurement(result, path.sinceMillis(), at));
+        measurements.put(
+                path.peer(), new Measurement(result, path.sinceMillis(), at, result.pods() == 0));
         return changed;
     }
 

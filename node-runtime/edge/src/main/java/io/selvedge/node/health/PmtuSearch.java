@@ -3,14 +3,17 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.icmp.EchoFormat;
+import io.selvedge.driver.icmp.IcmpPinger.Echo;
+import io.selvedge.driver.icmp.IcmpPinger.Series;
 import io.selvedge.driver.icmp.SocketPinger;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
 import java.io.IOException;
 import java.util.List;
 
 /**
- * Measures the path MTU with a binary search over ICMP echo sizes. Blocks for two seconds for each
+ * Measures the path MTU with a binary search over ICMP echo sizes. Blocks for two timeouts for each
  * size that gets no reply.
  */
 final class PmtuSearch {
@@ -28,12 +31,19 @@ final class PmtuSearch {
     private static final int HEADERS_V6 = 48;
 
     /**
-     * The timeout for an echo reply. It allows for full-size packets taking longer than small
+     * The least timeout for an echo reply. It allows for full-size packets taking longer than small
      * packets on a slow link.
      */
     private static final int TIMEOUT_MILLIS = 1_000;
 
-    private PmtuSearch() {}
+    /** The interval between the repeated requests on a path with loss. */
+    private static final int REPEAT_MILLIS = 250;
+
+    private final PathQuality path;
+
+    PmtuSearch(PathQuality path) {
+        this.path = path;
+    }
 
     /**
      * The largest packet sizes that pass, in bytes. A value of 0 means that full-size packets pass.
@@ -57,7 +67,7 @@ final class PmtuSearch {
      * @param podTargets the pod addresses. They are tested with fragmentation allowed, so that only
      *     real packet loss is detected.
      */
-    static Result of(ProbeTarget nodes, List<ProbeTarget> podTargets) throws IOException {
+    Result of(ProbeTarget nodes, List<ProbeTarget> podTargets) throws IOException {
         int tunnel = largest(size -> passes(nodes, size, true, 2));
         for (var probeTarget : tunnel == 0 ? podTargets : List.<ProbeTarget>of()) {
             int pods = largest(size -> passes(probeTarget, size, false, 2));
@@ -94,7 +104,7 @@ final class PmtuSearch {
         return test.passes(FULL_SIZE) ? 0 : largest;
     }
 
-    private static boolean passes(ProbeTarget probe, int size, boolean betweenNodes, int attempts)
+    private boolean passes(ProbeTarget probe, int size, boolean betweenNodes, int attempts)
             throws IOException {
         var format =
                 new EchoFormat(
@@ -102,8 +112,20 @@ final class PmtuSearch {
                         betweenNodes ? IpResource.PROBE_TOS : 0,
                         size - (probe.target().isV6() ? HEADERS_V6 : HEADERS),
                         betweenNodes);
-        return !new SocketPinger(probe.from().commands())
-                .responders(format, List.of(probe.target()), attempts, TIMEOUT_MILLIS)
-                .isEmpty();
+        var pinger = new SocketPinger(probe.from().commands());
+        var targets = List.of(probe.target());
+        int timeout = Math.max(TIMEOUT_MILLIS, 2 * path.timeoutMillis());
+        return !pinger.responders(format, targets, attempts, timeout).isEmpty()
+                || (path.attempts() > 1
+                        && pinger
+                                .send(
+                                        new Series(
+                                                format,
+                                                targets,
+                                                path.attempts(),
+                                                REPEAT_MILLIS,
+                                                timeout))
+                                .stream()
+                                .anyMatch(Echo::isAnswered));
     }
 }

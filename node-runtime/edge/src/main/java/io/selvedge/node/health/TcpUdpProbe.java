@@ -5,6 +5,7 @@ package io.selvedge.node.health;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.health.UnreachablePeer.Kind;
+import io.selvedge.paths.PathQuality;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -27,7 +28,7 @@ final class TcpUdpProbe {
      * The interval between two checks of one peer. Checks run in batches of {@link #BATCH_SIZE},
      * because a connector has thousands of peers.
      */
-    private static final long INTERVAL_MILLIS = 120_000;
+    private static final long INTERVAL_MILLIS = 600_000;
 
     private static final int BATCH_SIZE = 16;
 
@@ -43,7 +44,7 @@ final class TcpUdpProbe {
      */
     private static final int FAILURE_THRESHOLD = 2;
 
-    /** The timeout of a check, which allows for one SYN retransmission (RFC 6298). */
+    /** The least timeout of a check, which allows for one SYN retransmission (RFC 6298). */
     private static final int TIMEOUT_MILLIS = 2_000;
 
     /** The discard port (RFC 863), on which normally no service listens. */
@@ -75,10 +76,11 @@ final class TcpUdpProbe {
 
     /**
      * Checks the addresses and returns the first protocol that got no response, for each address
-     * that failed. Blocks for up to two seconds. Returns an empty map if the namespace cannot be
-     * used.
+     * that failed. Blocks for up to the timeout of the slowest path. Returns an empty map if the
+     * namespace cannot be used.
      */
-    static Map<IpAddress, Kind> unanswered(CommandRunner from, Collection<IpAddress> to) {
+    static Map<IpAddress, Kind> unanswered(
+            CommandRunner from, Collection<IpAddress> to, int timeoutMillis) {
         var ports = new ArrayList<PortChecker.Port>();
         for (var address : to) {
             ports.add(new PortChecker.Port(true, address, PORT));
@@ -86,7 +88,8 @@ final class TcpUdpProbe {
         }
         var unanswered = new HashMap<IpAddress, Kind>();
         try {
-            for (var port : PortChecker.unanswered(from, ports, TIMEOUT_MILLIS)) {
+            for (var port :
+                    PortChecker.unanswered(from, ports, Math.max(TIMEOUT_MILLIS, timeoutMillis))) {
                 unanswered.putIfAbsent(port.address(), port.tcp() ? Kind.TCP : Kind.UDP);
             }
         } catch (IOException unsent) {
@@ -139,7 +142,7 @@ final class TcpUdpProbe {
         return checkedAt(address) <= invalidatedAt || hasFailed(address);
     }
 
-    private boolean hasFailed(IpAddress address) {
+    boolean hasFailed(IpAddress address) {
         return results.getOrDefault(address, CheckResult.NEVER).failures() > 0;
     }
 
@@ -162,9 +165,11 @@ final class TcpUdpProbe {
     /**
      * Returns the protocol that has repeatedly failed for the address, or null if there is none.
      */
-    @Nullable Kind blockedProtocol(IpAddress address) {
+    @Nullable Kind blockedProtocol(IpAddress address, PathQuality path) {
         var last = results.getOrDefault(address, CheckResult.NEVER);
-        return last.failures() < FAILURE_THRESHOLD ? null : last.failedProtocol();
+        return last.failures() < FAILURE_THRESHOLD - 1 + path.attempts()
+                ? null
+                : last.failedProtocol();
     }
 
     /**

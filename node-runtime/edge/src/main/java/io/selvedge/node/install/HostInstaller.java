@@ -11,15 +11,16 @@ import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.driver.ip.PathRouteDriver;
 import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.ipsec.CharonDaemon;
+import io.selvedge.driver.ipsec.CharonQueueLimiter;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.driver.nft.BootFilter;
 import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.HostNatRulesDriver;
+import io.selvedge.driver.nft.NftAlarm;
 import io.selvedge.driver.nft.NftBlockedPorts;
 import io.selvedge.driver.nft.NftCheckpoints;
 import io.selvedge.driver.nft.NftDriver;
-import io.selvedge.driver.nft.NftPacketLossAlarm;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftStuckFlows;
 import io.selvedge.driver.nft.TunnelPolicer;
@@ -134,8 +135,10 @@ public final class HostInstaller {
                         NftCheckpoints.GOSSIP_TABLE,
                         NftStuckFlows.TABLE,
                         NftBlockedPorts.TABLE,
-                        NftPacketLossAlarm.UNANSWERED.table(),
-                        NftPacketLossAlarm.UNRELAYED.table(),
+                        CharonQueueLimiter.TABLE,
+                        NftAlarm.TRAFFIC.table(),
+                        NftAlarm.UNANSWERED.table(),
+                        NftAlarm.UNRELAYED.table(),
                         DnsNatTable.TABLE,
                         TunnelPolicer.TABLE)) {
             host.attempt(Map.of(), "", List.of("nft", "delete table " + table));

@@ -29,6 +29,14 @@ enum Metric {
             Type.GAUGE,
             "Time of the last successful probe of the peer; absent if there was none",
             "peer"),
+    TUNNEL_ROUND_TRIP_SECONDS(
+            Type.GAUGE,
+            "Smoothed round-trip time of the probes of the peer; absent before the first reply",
+            "peer"),
+    TUNNEL_LOSS_RATIO(
+            Type.GAUGE,
+            "Share of the recent probes of the peer that got no reply, without outages",
+            "peer"),
     UPLINK(Type.GAUGE, "1 for each configured uplink, labeled with its state", "device", "state"),
     UPLINK_USED_BYTES(
             Type.GAUGE,

@@ -107,6 +107,14 @@ public record NodeMetrics(
         text.family(Metric.TUNNEL_LAST_PROBE_SUCCESS_TIMESTAMP_SECONDS);
         tunnels.lastProbeSuccess(Instant.now(), MonotonicClock.nowMillis())
                 .forEach((peer, at) -> text.add(seconds(at), peer));
+        var measured =
+                tunnels.health().values().stream()
+                        .filter(each -> each.quality().isMeasured())
+                        .toList();
+        text.family(Metric.TUNNEL_ROUND_TRIP_SECONDS);
+        measured.forEach(each -> text.add(each.quality().roundTripMillis() / 1e3, each.peer()));
+        text.family(Metric.TUNNEL_LOSS_RATIO);
+        measured.forEach(each -> text.add(each.quality().loss(), each.peer()));
         uplinks(text);
         text.family(Metric.PROBES_TOTAL);
         probes.forEach((use, result, count) -> text.add(count, use, result));

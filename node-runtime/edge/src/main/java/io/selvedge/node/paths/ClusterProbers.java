@@ -56,7 +56,7 @@ final class ClusterProbers implements AutoCloseable {
         var results =
                 new IcmpProber.Listener() {
                     @Override
-                    public void answered(IpAddress address) {
+                    public void answered(IpAddress address, double millis) {
                         listener.probed(kind, address, true);
                     }
 

@@ -8,7 +8,8 @@ import io.selvedge.driver.icmp.IcmpPinger.Series;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.ClusterProbe;
 import io.selvedge.paths.HealthProbeHistory;
-import io.selvedge.paths.RttEstimator;
+import io.selvedge.paths.PathEstimator;
+import io.selvedge.paths.PathQuality;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -26,8 +27,8 @@ import org.slf4j.LoggerFactory;
  * {@link IcmpPinger}.
  *
  * <p>Each probe sends two packets through the IKE daemons at both ends, which is most of the load
- * on an idle node. Probes are therefore infrequent, and the rate increases after the first lost
- * probe.
+ * on an idle node. Probes are therefore infrequent. The rate increases after more lost probes than
+ * the path's usual loss explains; until then, each lost probe is only repeated.
  */
 public final class IcmpProber implements Prober {
     private static final Logger LOG = LoggerFactory.getLogger(IcmpProber.class);
@@ -43,6 +44,9 @@ public final class IcmpProber implements Prober {
      * constantly busy probing some edge that has lost a packet.
      */
     private static final int FAST_MAX_ADDRESSES = 64;
+
+    /** The maximum number of addresses whose lost probes are repeated at the same time. */
+    private static final int MAX_REPEATED = 16;
 
     /** The delay before the next attempt if probes cannot be sent. */
     private static final int RETRY_MILLIS = 1_000;
@@ -68,10 +72,12 @@ public final class IcmpProber implements Prober {
     private SortedSet<IpAddress> watched = new TreeSet<>();
     private SortedSet<IpAddress> alwaysProbed = new TreeSet<>();
     private final Set<IpAddress> answering = new HashSet<>();
-    private final Map<IpAddress, RttEstimator> roundTrips = new HashMap<>();
+    private final Map<IpAddress, PathEstimator> estimators = new HashMap<>();
 
-    /** The number of lost probes for each address since its last reply. */
-    private final Map<IpAddress, Integer> lost = new HashMap<>();
+    /** The time of the first lost probe for each address since its last reply. */
+    private final Map<IpAddress, Long> lostSince = new HashMap<>();
+
+    private final Set<IpAddress> repeated = new HashSet<>();
 
     private final SortedSet<IpAddress> suspects = new TreeSet<>();
     private final Map<IpAddress, Integer> answers = new HashMap<>();
@@ -80,19 +86,21 @@ public final class IcmpProber implements Prober {
     private @Nullable SeriesListener current;
     private boolean failing;
 
-    /** Whether fast mode has started since the current series was chosen. */
+    /** Whether the probe rate has increased since the current series was chosen. */
     private volatile boolean woken;
 
-    /** The purpose of a prober, which determines its normal probe interval and shortest timeout. */
+    /**
+     * The purpose of a prober, which determines its normal and idle intervals and shortest timeout.
+     */
     public enum Purpose {
         /** Checks that a tunnel is still healthy. Traffic is lost until a failure is detected. */
-        PATH(2_000, 250),
+        PATH(2_000, 30_000, 250),
 
         /**
          * Checks each of several connectors frequently, because another connector could take over
          * immediately.
          */
-        CONNECTOR(400, 250),
+        CONNECTOR(400, 15_000, 250),
 
         /** Checks that pod traffic passes, which the probes of the tunnel itself do not show. */
         HEALTH(15_000, 500),
@@ -104,10 +112,16 @@ public final class IcmpProber implements Prober {
         IDLE_CLUSTER(ClusterProbe.SLOW.periodMillis(), ClusterProbe.TIMEOUT_MILLIS);
 
         private final int periodMillis;
+        private final int idlePeriodMillis;
         private final int timeoutMillis;
 
         Purpose(int periodMillis, int timeoutMillis) {
+            this(periodMillis, periodMillis, timeoutMillis);
+        }
+
+        Purpose(int periodMillis, int idlePeriodMillis, int timeoutMillis) {
             this.periodMillis = periodMillis;
+            this.idlePeriodMillis = idlePeriodMillis;
             this.timeoutMillis = timeoutMillis;
         }
 
@@ -136,12 +150,8 @@ public final class IcmpProber implements Prober {
 
     /** Receives the result of each probe. May be called from any thread, and must not block. */
     public interface Listener {
-        void answered(IpAddress address);
-
         /** Reports a reply with its round-trip time in milliseconds. */
-        default void answered(IpAddress address, double millis) {
-            answered(address);
-        }
+        void answered(IpAddress address, double millis);
 
         /** Reports that a probe to the address timed out. Its reply may still be reported. */
         default void missed(IpAddress address) {}
@@ -199,7 +209,7 @@ public final class IcmpProber implements Prober {
     private void wake() {
         woken = true;
         pinger.execute(() -> {
-            if (woken && !fastTargets().isEmpty()) {
+            if (woken && (needsFastSeries() || (current != null && current.isOutdated()))) {
                 restart(0);
             }
         });
@@ -215,8 +225,9 @@ public final class IcmpProber implements Prober {
         suspects.addAll(added);
         suspects.retainAll(watched);
         answering.retainAll(watched);
-        roundTrips.keySet().retainAll(watched);
-        lost.clear();
+        estimators.keySet().retainAll(watched);
+        lostSince.keySet().retainAll(watched);
+        repeated.retainAll(watched);
         answers.clear();
         extended.clear();
         if (!added.isEmpty()) {
@@ -229,8 +240,8 @@ public final class IcmpProber implements Prober {
     private void restart(int delayMillis) {
         stopSeries.run();
         current = null;
-        if (!probeRate.isFast() && suspects.stream().anyMatch(this::isUndecided)) {
-            probeRate.startFastMode();
+        if (!probeRate.isFast()) {
+            suspects.stream().filter(this::isUndecided).findFirst().ifPresent(this::suspect);
         }
         woken = false;
         var fast = probeRate.isFast() ? List.copyOf(fastTargets()) : List.<IpAddress>of();
@@ -238,7 +249,7 @@ public final class IcmpProber implements Prober {
             int period = fastMillis();
             int timeout = purpose.fastTimeoutMillis(period);
             var burst = new Series(format, fast, ProbeRate.BURST_PROBES, period, timeout);
-            current = new SeriesListener(true);
+            current = new SeriesListener(true, period);
             stopSeries = pinger.start(burst, failing ? delayMillis : 0, current);
             return;
         }
@@ -251,23 +262,52 @@ public final class IcmpProber implements Prober {
                             format,
                             List.copyOf(alwaysProbed),
                             purpose.roundsPerFlow(),
-                            purpose.periodMillis,
+                            slowMillis(),
                             purpose.timeoutMillis);
-            current = new SeriesListener(false);
+            current = new SeriesListener(false, series.periodMillis());
             stopSeries = pinger.start(series, delayMillis, current);
         }
     }
 
     /**
-     * Returns whether an address that lost probes needs more fast probes to determine its health.
-     * This is the case if it has started to reply again, or if it has lost too few probes to be
-     * considered down. Returns true at most once per incident.
+     * Returns whether an address needs more probes to determine its health. This is the case while
+     * loss or a stall can explain its lost probes, and once per incident if it replies again.
      */
     private boolean isUndecided(IpAddress address) {
-        boolean undecided =
-                answers.containsKey(address)
-                        || lost.getOrDefault(address, 0) < HealthProbeHistory.DOWN_THRESHOLD;
-        return undecided && extended.add(address);
+        var since = lostSince.get(address);
+        return since == null
+                ? extended.add(address)
+                : !quality(address).hasFailed(HealthProbeHistory.DOWN_THRESHOLD)
+                        // The margin lets a probe time out after the longest stall.
+                        || probeRate.nowMillis() - since
+                                < PathQuality.STALL_MILLIS + purpose.timeoutMillis;
+    }
+
+    private PathQuality quality(IpAddress address) {
+        var estimator = estimators.get(address);
+        return estimator == null ? PathQuality.UNKNOWN : estimator.quality();
+    }
+
+    private void suspect(IpAddress address) {
+        suspects.add(address);
+        probeRate.startFastMode(quality(address).timeoutMillis());
+    }
+
+    private int slowMillis() {
+        return probeRate.isIdle() ? purpose.idlePeriodMillis : purpose.periodMillis;
+    }
+
+    private boolean needsFastSeries() {
+        return probeRate.isFast() && !fastTargets().isEmpty();
+    }
+
+    private boolean hasConstantRate() {
+        return purpose == Purpose.CLUSTER || purpose == Purpose.IDLE_CLUSTER;
+    }
+
+    private boolean hasFastMode() {
+        return !hasConstantRate()
+                && (purpose == Purpose.PATH || watched.size() <= FAST_MAX_ADDRESSES);
     }
 
     /**
@@ -287,24 +327,27 @@ public final class IcmpProber implements Prober {
      * probes always use the same rate for all addresses.
      */
     private Set<IpAddress> fastTargets() {
-        if (purpose == Purpose.CLUSTER || purpose == Purpose.IDLE_CLUSTER) {
+        if (!hasFastMode()) {
             return Set.of();
         }
         return purpose == Purpose.PATH || watched.size() <= FAST_ALL_MAX_ADDRESSES
                 ? watched
-                : watched.size() <= FAST_MAX_ADDRESSES ? suspects : Set.of();
+                : suspects;
     }
 
     private void answered(IpAddress address, double millis) {
-        roundTrips.computeIfAbsent(address, _ -> new RttEstimator()).addSample(millis);
+        var before = quality(address);
+        estimators.computeIfAbsent(address, _ -> new PathEstimator()).addSample(millis);
         answering.add(address);
+        lostSince.remove(address);
         listener.answered(address, millis);
-        if (lost.remove(address) != null) {
-            suspects.add(address); // Confirm the recovery with more than one reply.
-            probeRate.startFastMode();
+        boolean lossy = before.attempts() > 1 && !before.hasFailed(1);
+        if (before.hasFailed(1)) {
+            suspect(address); // Confirm the recovery with more than one reply.
         }
         if (suspects.contains(address)
-                && answers.merge(address, 1, Integer::sum) >= RECOVERY_REPLIES) {
+                && (answers.merge(address, 1, Integer::sum) >= RECOVERY_REPLIES
+                        || (lossy && before.isSuspect()))) {
             suspects.remove(address);
             answers.remove(address);
             extended.remove(address);
@@ -313,19 +356,39 @@ public final class IcmpProber implements Prober {
 
     private void missed(IpAddress address) {
         listener.missed(address);
-        lost.merge(address, 1, Integer::sum);
-        if (answering.remove(address)) {
-            suspects.add(address);
-            probeRate.startFastMode();
+        if (!watched.contains(address)) {
+            return;
+        }
+        estimators.computeIfAbsent(address, _ -> new PathEstimator()).addTimeout();
+        lostSince.putIfAbsent(address, probeRate.nowMillis());
+        if (!answering.contains(address) || hasConstantRate()) {
+            return;
+        }
+        if (hasFastMode() && quality(address).isSuspect()) {
+            answering.remove(address);
+            suspect(address);
+        } else if (!(probeRate.isFast() && fastTargets().contains(address))
+                && isUndecided(address)
+                && repeated.size() < MAX_REPEATED
+                && repeated.add(address)) {
+            var single = new Series(format, List.of(address), 1, 0, purpose.timeoutMillis);
+            var _ = pinger.start(single, 0, new SeriesListener(false, 0));
         }
     }
 
     /** Receives the results of one series. */
     private final class SeriesListener implements IcmpPinger.AdaptiveListener {
         private final boolean fast;
+        private final int periodMillis;
 
-        SeriesListener(boolean fast) {
+        SeriesListener(boolean fast, int periodMillis) {
             this.fast = fast;
+            this.periodMillis = periodMillis;
+        }
+
+        /** Returns whether the node has become idle or active since this slow series started. */
+        boolean isOutdated() {
+            return !fast && periodMillis != slowMillis();
         }
 
         /**
@@ -338,20 +401,20 @@ public final class IcmpProber implements Prober {
         public void onEcho(IcmpPinger.Echo echo) {
             boolean isCurrent = equals(current);
             failing &= !isCurrent;
+            repeated.remove(echo.target());
             if (echo.isAnswered()) {
                 onLateReply(echo);
-            } else if (isCurrent || lost.containsKey(echo.target())) {
+            } else if (isCurrent || lostSince.containsKey(echo.target())) {
                 // The losses of an earlier series are outdated once the address has replied again.
                 missed(echo.target());
             }
             // The next burst must not wait for the slowest address, or the others would miss it.
             boolean endsBurst =
                     fast && echo.isAnswered() && echo.round() == ProbeRate.BURST_PROBES - 1;
-            if (isCurrent
-                    && (endsBurst
-                            || fast
-                                    != (probeRate.isFast()
-                                            && (fast || !fastTargets().isEmpty())))) {
+            if (!equals(current)) {
+                return;
+            }
+            if (endsBurst || (fast ? !probeRate.isFast() : needsFastSeries()) || isOutdated()) {
                 restart(0);
             }
         }
@@ -365,17 +428,19 @@ public final class IcmpProber implements Prober {
 
         @Override
         public int timeoutMillis(IpAddress target) {
-            var estimator = roundTrips.get(target);
-            return estimator == null ? 0 : estimator.timeoutMillis();
+            return quality(target).timeoutMillis();
         }
 
         @Override
         public void onEnd(@Nullable IOException failure) {
+            if (!equals(current)) {
+                return; // A single repeated probe has ended.
+            }
             if (failure != null && !failing) {
                 LOG.warn("cannot send probes, retrying every second: {}", failure.getMessage());
             }
             failing = failure != null;
-            restart(failing ? RETRY_MILLIS : fast ? 0 : purpose.periodMillis);
+            restart(failing ? RETRY_MILLIS : fast ? 0 : periodMillis);
         }
     }
 }

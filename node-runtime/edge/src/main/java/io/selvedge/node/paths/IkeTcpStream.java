@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.paths.PathQuality;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.DataInputStream;
@@ -10,9 +11,11 @@ import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A TCP connection that transports IKE and ESP datagrams (RFC 9329, sections 3 and 4). The client
@@ -27,12 +30,16 @@ final class IkeTcpStream implements Closeable {
     static final int DATAGRAM_MAX = 2_048;
 
     /**
-     * The idle time after which the connection is considered broken. IKE daemons exchange liveness
-     * checks every four seconds.
+     * The time without inbound data after which the connection is considered broken, if it is new
+     * or if several datagrams are unanswered.
      */
     private static final int READ_TIMEOUT_MILLIS = 10_000;
 
-    private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
+    /** The number of read timeouts after which an idle connection is closed. */
+    private static final int MAX_IDLE_TIMEOUTS = 6;
+
+    private static final int MAX_UNANSWERED = 4;
+    private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
     private static final byte[] PREFIX = "IKETCP".getBytes(StandardCharsets.US_ASCII);
 
     /**
@@ -44,6 +51,11 @@ final class IkeTcpStream implements Closeable {
     private final Socket socket;
     private final DataInputStream in;
     private final OutputStream out;
+
+    /** The number of datagrams written since the last read. A new connection must not be idle. */
+    private final AtomicInteger unanswered = new AtomicInteger(MAX_UNANSWERED);
+
+    private volatile long suspectAt = System.nanoTime();
 
     private IkeTcpStream(Socket socket) throws IOException {
         this.socket = socket;
@@ -79,6 +91,9 @@ final class IkeTcpStream implements Closeable {
     /** Writes one datagram. One-byte NAT keepalives are skipped, because only UDP needs them. */
     void write(byte[] datagram, int length) throws IOException {
         if (length > 1 && length < DATAGRAM_MAX) {
+            if (unanswered.incrementAndGet() == MAX_UNANSWERED) {
+                suspectAt = System.nanoTime();
+            }
             out.write(
                     ByteBuffer.allocate(Short.BYTES + length)
                             .putShort((short) (Short.BYTES + length))
@@ -93,7 +108,8 @@ final class IkeTcpStream implements Closeable {
      * @throws IOException if the connection is closed, times out or contains an invalid length
      */
     ByteBuffer read() throws IOException {
-        int length = in.readUnsignedShort() - Short.BYTES;
+        int length = (awaitByte() << Byte.SIZE | in.readUnsignedByte()) - Short.BYTES;
+        unanswered.set(0);
         if (length < 0 || length >= DATAGRAM_MAX) {
             throw new IOException(
                     "invalid datagram length in the TCP stream: " + length + " bytes");
@@ -101,6 +117,22 @@ final class IkeTcpStream implements Closeable {
         var datagram = new byte[length];
         in.readFully(datagram);
         return ByteBuffer.wrap(datagram);
+    }
+
+    private int awaitByte() throws IOException {
+        for (int timeouts = 1; ; timeouts++) {
+
+            try {
+                return in.readUnsignedByte();
+            } catch (SocketTimeoutException idle) {
+                long waitedMillis = (System.nanoTime() - suspectAt) / 1_000_000;
+                if (timeouts == MAX_IDLE_TIMEOUTS
+                        || (unanswered.get() >= MAX_UNANSWERED
+                                && waitedMillis > PathQuality.STALL_MILLIS)) {
+                    throw idle;
+                }
+            }
+        }
     }
 
     @Override

@@ -68,12 +68,6 @@ public final class PathController implements AutoCloseable {
     /** The time between two reads of the path routes when no change has been reported. */
     private static final long ROUTE_RESYNC_MILLIS = 30_000;
 
-    /**
-     * The number of packets per second to one peer above which pods are assumed to be sending
-     * traffic. Selvedge's own probes and gossip stay within this rate.
-     */
-    private static final int POD_TRAFFIC_THRESHOLD = 3;
-
     /** Creates a prober that sends from a source address with an IP TOS value. */
     @FunctionalInterface
     public interface ProberFactory {
@@ -97,6 +91,7 @@ public final class PathController implements AutoCloseable {
      *     rate of their kind
      * @param traversals creates the NAT traversal, given a listener for STUN results that may be
      *     called from any thread
+     * @param activity is informed of path changes, after which the node probes at the normal rate
      */
     public record Dependencies(
             IpsecBackend relay,
@@ -110,6 +105,7 @@ public final class PathController implements AutoCloseable {
             Function<ClusterProbe, ProberFactory> clusterProbers,
             IkeProberFactory ikeProbers,
             Function<Consumer<StunResult>, NatTraversal> traversals,
+            PodActivity activity,
             InstantSource clock) {}
 
     private final Dependencies deps;
@@ -137,11 +133,6 @@ public final class PathController implements AutoCloseable {
     private final Map<Daemon, SaListDebouncer> debouncers = new EnumMap<>(Daemon.class);
     private final Set<Daemon> unavailable = EnumSet.noneOf(Daemon.class);
     private long routesCheckedAt;
-
-    /** The time at which the daemon for direct tunnels was last polled. */
-    private long polledAt;
-
-    private boolean podsActive;
 
     /** Whether the next tick must come at the normal interval. */
     private boolean forceNext;
@@ -287,6 +278,12 @@ public final class PathController implements AutoCloseable {
                             && paths.values().stream().allMatch(path -> path.state() == State.UP);
             current.clusterPaths().edges().values().forEach(edge -> paths.remove(edge.name()));
             settled = decision.settled();
+            if (!decision.unresponsive().isEmpty()
+                    || !decision.abandoned().isEmpty()
+                    || logic.activeConnector() == null
+                    || decision.actions().stream().anyMatch(PathAction.Widen.class::isInstance)) {
+                deps.activity().record();
+            }
             probes.applyDecision(decision, all);
             if (decision.driftSuspected()) {
                 deps.core().accept(new NodeInput.DriftSuspected());
@@ -369,6 +366,7 @@ public final class PathController implements AutoCloseable {
         }
         for (var payload : decision.localRecords()) {
             if (!payload.equals(published.put(payload.type(), payload))) {
+                deps.activity().record();
                 deps.core().accept(new NodeInput.LocalRecordChanged(payload));
             }
         }
@@ -397,29 +395,16 @@ public final class PathController implements AutoCloseable {
                 && settled
                 && probes.isIdle()
                 && unavailable.isEmpty()
-                && !podsActive
+                && deps.activity().isIdle()
                 && allUp;
     }
 
     private ObservedPaths observe() throws IOException {
         var installed = routes == null ? deps.routes().observe() : routes;
         routes = installed;
-        var before = debouncers.getOrDefault(Daemon.DIRECT, new SaListDebouncer()).debounced();
         var relay = listSas(Daemon.RELAY, deps.relay());
         var direct = listSas(Daemon.DIRECT, deps.direct());
-        long now = millis.getAsLong();
-        long threshold = POD_TRAFFIC_THRESHOLD * Math.max(1, (now - polledAt) / 1_000);
-        podsActive = direct.stream().anyMatch(each -> packetsOut(each, before) > threshold);
-        polledAt = now;
         return new ObservedPaths(relay, direct, installed);
-    }
-
-    private static long packetsOut(IkeSa sa, List<IkeSa> before) {
-        return sa.packetsOut()
-                - before.stream()
-                        .filter(each -> each.id() == sa.id())
-                        .mapToLong(IkeSa::packetsOut)
-                        .sum();
     }
 
     /**

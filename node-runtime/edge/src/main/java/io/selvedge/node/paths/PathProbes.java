@@ -12,8 +12,10 @@ import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Plan;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -35,6 +37,11 @@ final class PathProbes implements AutoCloseable {
      */
     private static final int IKE_PROBES_PER_TICK = 2;
 
+    /** The time without a reply after which an idle node probes an IKE endpoint only rarely. */
+    private static final long IKE_PROBING_MILLIS = 30_000;
+
+    private static final int IDLE_IKE_PROBE_TICKS = 20;
+
     private final PathController.Dependencies deps;
     private final PathSelector logic;
     private final ProbeLog log;
@@ -46,10 +53,21 @@ final class PathProbes implements AutoCloseable {
     private @Nullable Prober directProber;
     private @Nullable Prober connectorProber;
 
+    /** Probes peers through the relay while their direct paths are in use and suspect. */
+    private @Nullable Prober relayedProber;
+
+    private final SortedSet<IpAddress> relayedTargets = new TreeSet<>();
+
+    /** The fabric addresses of the peers in this cluster whose direct paths are in use. */
+    private Set<IpAddress> directPaths = Set.of();
+
     /** The probers for the tunnels to remote edges, by the pod gateway address that they use. */
     private final Map<IpAddress, Prober> remoteEdgeProbers = new HashMap<>();
 
-    private SortedSet<IkeEndpoint> ikeProbeTargets = new TreeSet<>();
+    /** The endpoints that get IKE probes, with the time of the first probe or of any reply. */
+    private final Map<IkeEndpoint, Long> ikeProbeTargets = new TreeMap<>();
+
+    private long ticks;
     private SortedSet<IpAddress> unresponsive = new TreeSet<>();
     private SortedSet<IpAddress> probedPeers = new TreeSet<>();
     private int repliesThisTick;
@@ -88,7 +106,12 @@ final class PathProbes implements AutoCloseable {
         wasFast = isFast();
         tickedAt = millis.getAsLong();
         repliesThisTick = 0;
-        ikeProbeTargets.forEach(this::sendIkeProbes);
+        boolean all = ++ticks % IDLE_IKE_PROBE_TICKS == 0 || !deps.activity().isIdle();
+        ikeProbeTargets.forEach((endpoint, since) -> {
+            if (all || tickedAt - since < IKE_PROBING_MILLIS) {
+                sendIkeProbes(endpoint);
+            }
+        });
     }
 
     boolean isComparing() {
@@ -110,7 +133,7 @@ final class PathProbes implements AutoCloseable {
     public void close() {
         ikeProber.close();
         remoteEdgeProbers.values().forEach(Prober::close);
-        Stream.of(relayProber, directProber, connectorProber)
+        Stream.of(relayProber, directProber, connectorProber, relayedProber)
                 .filter(Objects::nonNull)
                 .forEach(Prober::close);
     }
@@ -121,9 +144,19 @@ final class PathProbes implements AutoCloseable {
      */
     void applyDecision(PathDecision decision, Plan current) {
         decision.ikeProbeTargets().stream()
-                .filter(endpoint -> !ikeProbeTargets.contains(endpoint))
+                .filter(endpoint ->
+                        ikeProbeTargets.putIfAbsent(endpoint, millis.getAsLong()) == null)
                 .forEach(this::sendIkeProbes);
-        ikeProbeTargets = decision.ikeProbeTargets();
+        ikeProbeTargets.keySet().retainAll(decision.ikeProbeTargets());
+        directPaths =
+                current.peers().values().stream()
+                        .filter(peer ->
+                                peer.daemon() == Daemon.DIRECT
+                                        && !peer.isRemoteEdge()
+                                        && logic.usesDirectPath(peer))
+                        .map(PeerPlan::address)
+                        .collect(Collectors.toSet());
+        List.copyOf(relayedTargets).forEach(this::updateRelayedProbes);
         var own = current.ownAddress();
         if (connectorProber == null && own != null && !decision.monitoredConnectors().isEmpty()) {
             connectorProber = deps.connectorProbers().open(own, 0, new ConnectorListener());
@@ -133,16 +166,31 @@ final class PathProbes implements AutoCloseable {
         }
         if (!unresponsive.equals(decision.unresponsive())
                 || !probedPeers.equals(decision.probedPeers())) {
+            var suspects = new TreeSet<>(decision.unresponsive());
+            suspects.removeAll(unresponsive);
             unresponsive = decision.unresponsive();
             probedPeers = decision.probedPeers();
             updateTargets(current);
+            suspects.retainAll(addresses(current, Daemon.RELAY));
+            if (relayProber != null && !suspects.isEmpty()) {
+                relayProber.probeFast(suspects);
+            }
         }
         probeNow(decision.unanswered());
     }
 
+    /** Starts or stops the probes that distinguish a failed direct path from a stalled peer. */
+    private void updateRelayedProbes(IpAddress peer) {
+        boolean needed = directPaths.contains(peer) && log.quality(peer).isSuspect();
+        if (relayedProber != null
+                && (needed ? relayedTargets.add(peer) : relayedTargets.remove(peer))) {
+            relayedProber.watch(relayedTargets, relayedTargets);
+        }
+    }
+
     /**
-     * Updates the addresses that are probed to choose between direct paths and the relay. The relay
-     * is probed only while a direct path is suspect or the relay itself is unresponsive.
+     * Updates the addresses that are probed to choose between direct paths and the relay. A node
+     * without direct tunnels, such as a connector, probes only unresponsive peers.
      */
     private void updateTargets(Plan next) {
         var source = next.ownAddress();
@@ -153,14 +201,15 @@ final class PathProbes implements AutoCloseable {
         if (relayProber == null || directProber == null) {
             relayProber = deps.probers().open(source, 0, new PathListener());
             directProber = deps.probers().open(source, IpResource.PROBE_TOS, new PathListener());
+            relayedProber =
+                    deps.probers().open(source, IpResource.RELAY_PROBE_TOS, new RelayedListener());
         }
         var peers = addresses(next, Daemon.DIRECT);
         directProber.watch(peers, intersection(peers, probedPeers));
         var relays = addresses(next, Daemon.RELAY);
-        var suspects = intersection(relays, unresponsive);
+        var probed = deps.direct() == null ? intersection(relays, unresponsive) : relays;
         watchRemoteEdges(next);
-        relayProber.watch(
-                peers.isEmpty() && remoteEdgeProbers.isEmpty() ? suspects : relays, suspects);
+        relayProber.watch(probed, probed);
     }
 
     private void watchRemoteEdges(Plan next) {
@@ -201,6 +250,8 @@ final class PathProbes implements AutoCloseable {
      * reconciliation.
      */
     private boolean answered(IkeEndpoint endpoint) {
+        // Endpoints are compared with each other, so they all return to the normal rate.
+        ikeProbeTargets.replaceAll((_, _) -> millis.getAsLong());
         logic.onIkeProbeReply(endpoint, millis.getAsLong());
         return false;
     }
@@ -210,6 +261,7 @@ final class PathProbes implements AutoCloseable {
         long now = millis.getAsLong();
         repliesThisTick++;
         log.answered(address, roundTrip, now);
+        updateRelayedProbes(address);
         return plan != null && logic.mayChangePath(plan, address, now);
     }
 
@@ -229,10 +281,6 @@ final class PathProbes implements AutoCloseable {
 
     /** Receives the results of the probes that compare direct paths with the relay. */
     private final class PathListener implements IcmpProber.Listener {
-        @Override
-        public void answered(IpAddress address) {
-            answered(address, 0);
-        }
 
         @Override
         public void answered(IpAddress address, double roundTrip) {
@@ -243,7 +291,21 @@ final class PathProbes implements AutoCloseable {
         public void missed(IpAddress address) {
             mailbox.accept(() -> {
                 log.timedOut(address);
+                updateRelayedProbes(address);
                 return false;
+            });
+        }
+    }
+
+    /** Receives the replies that peers send through the relay. */
+    private final class RelayedListener implements IcmpProber.Listener {
+        @Override
+        public void answered(IpAddress peer, double roundTrip) {
+            mailbox.accept(() -> {
+                if (relayedTargets.contains(peer)) {
+                    log.answeredThroughRelay(peer, (long) roundTrip, millis.getAsLong());
+                }
+                return log.answersOnlyThroughRelay(peer);
             });
         }
     }
@@ -251,7 +313,7 @@ final class PathProbes implements AutoCloseable {
     /** Receives the results of the probes that compare connectors with each other. */
     private final class ConnectorListener implements IcmpProber.Listener {
         @Override
-        public void answered(IpAddress connector) {
+        public void answered(IpAddress connector, double roundTrip) {
             mailbox.accept(() -> logic.onConnectorReply(connector, millis.getAsLong()));
         }
 

@@ -36,10 +36,6 @@ public final class ProbeCounts {
     public Listener counting(Purpose purpose, Listener listener) {
         var count = Objects.requireNonNull(counts.get(purpose));
         return new Listener() {
-            @Override
-            public void answered(IpAddress address) {
-                answered(address, 0);
-            }
 
             @Override
             public void answered(IpAddress address, double millis) {

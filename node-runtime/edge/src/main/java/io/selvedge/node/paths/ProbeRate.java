@@ -16,8 +16,8 @@ import java.util.function.LongSupplier;
  */
 public final class ProbeRate {
     /**
-     * The interval between two probes of an address in fast mode. An overloaded host uses at least
-     * {@link #PERIOD_MILLIS_BUSY}.
+     * The interval between two probes of an address in fast mode, on a fast path. An overloaded
+     * host uses at least {@link #PERIOD_MILLIS_BUSY}.
      */
     private static final int PERIOD_MILLIS = ProbeLog.MIN_PROBE_GAP_MILLIS;
 
@@ -32,6 +32,9 @@ public final class ProbeRate {
 
     private static final int PERIOD_MILLIS_MAX = 1_500;
 
+    /** The number of fast probes per timeout on a slow path, which more probes would congest. */
+    private static final int PROBES_PER_TIMEOUT = 8;
+
     /**
      * The number of probes per address in one fast burst, which is enough to distinguish a failed
      * path from a single lost probe.
@@ -42,12 +45,13 @@ public final class ProbeRate {
 
     /**
      * The maximum duration of fast mode. The duration doubles when fast mode is triggered
-     * repeatedly, as on a path whose latency exceeds the normal probe timeout.
+     * repeatedly.
      */
     static final long FAST_MODE_MILLIS_MAX = 60_000;
 
     private final LongSupplier millis;
     private final BooleanSupplier busy;
+    private final PodActivity activity;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private long since;
     private long until;
@@ -62,9 +66,23 @@ public final class ProbeRate {
      * @param busy reports whether the host is overloaded, in which case fast probes are slowed down
      *     because they would further delay the replies
      */
-    public ProbeRate(LongSupplier millis, BooleanSupplier busy) {
+    public ProbeRate(LongSupplier millis, BooleanSupplier busy, PodActivity activity) {
         this.millis = millis;
         this.busy = busy;
+        this.activity = activity;
+    }
+
+    /** Creates a rate controller for probers that are never idle. */
+    public ProbeRate(LongSupplier millis) {
+        this(millis, () -> false, new PodActivity(millis));
+    }
+
+    long nowMillis() {
+        return millis.getAsLong();
+    }
+
+    boolean isIdle() {
+        return activity.isIdle();
     }
 
     /**
@@ -75,10 +93,7 @@ public final class ProbeRate {
         return period;
     }
 
-    /**
-     * Returns whether the current fast mode uses a longer interval because the host was overloaded
-     * when it started.
-     */
+    /** Returns whether the current fast mode uses a longer interval than usual. */
     synchronized boolean isSlowed() {
         return period > PERIOD_MILLIS;
     }
@@ -89,16 +104,18 @@ public final class ProbeRate {
     }
 
     /**
-     * Registers a callback that runs when fast mode starts. There is no callback for the end of
-     * fast mode; probers poll {@link #isFast}.
+     * Registers a callback that runs when fast mode starts or the idle state ends. There is no
+     * callback for the end of fast mode; probers poll {@link #isFast}.
      */
     public void addListener(Runnable listener) {
         listeners.add(listener);
+        activity.listeners().add(listener);
     }
 
     /** Removes a callback that was registered with {@link #addListener}. */
     public void removeListener(Runnable listener) {
         listeners.remove(listener);
+        activity.listeners().remove(listener);
     }
 
     public synchronized boolean isFast() {
@@ -107,25 +124,36 @@ public final class ProbeRate {
 
     /** Switches all probers to fast mode for a short time, unless fast mode is already active. */
     public void startFastMode() {
-        if (tryStart()) {
+        startFastMode(0);
+    }
+
+    /** Starts fast mode at a rate that suits a path with the given timeout in milliseconds. */
+    void startFastMode(int timeoutMillis) {
+        if (tryStart(timeoutMillis)) {
             listeners.forEach(Runnable::run);
         }
     }
 
-    private synchronized boolean tryStart() {
-        long now = millis.getAsLong();
-        if (everStarted && now < until) {
+    private synchronized boolean tryStart(int timeoutMillis) {
+        if (isFast() && period == PERIOD_MILLIS) {
             return false;
         }
-        period =
+        long now = millis.getAsLong();
+        int wanted =
                 busy.getAsBoolean()
                         ? Math.clamp(
                                 (long) addresses * GAP_MILLIS_BUSY,
                                 PERIOD_MILLIS_BUSY,
                                 PERIOD_MILLIS_MAX)
                         : PERIOD_MILLIS;
+        wanted = Math.max(wanted, timeoutMillis / PROBES_PER_TIMEOUT);
+        // A suspect fast path must not wait for the end of a slow path's probes.
+        if (isFast() && (timeoutMillis == 0 || 2 * wanted > period)) {
+            return false;
+        }
+        period = wanted;
         long shortest = (long) BURST_PROBES * period;
-        boolean repeated = everStarted && now - until < FAST_MODE_MILLIS;
+        boolean repeated = everStarted && !isFast() && now - until < FAST_MODE_MILLIS;
         long longer = Backoff.delayAfter(until - since, 1, FAST_MODE_MILLIS_MAX);
         long length = repeated ? Math.max(longer, shortest) : shortest;
         everStarted = true;

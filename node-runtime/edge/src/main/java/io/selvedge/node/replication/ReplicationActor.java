@@ -75,11 +75,10 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     private static final int STATUS_EVERY = 2;
 
     /**
-     * The period for which a cloud node is considered reachable after its last message. A connector
-     * gossips with randomly chosen nodes, so the period must be long enough for this node to be
-     * chosen.
+     * The period for which a cloud node is considered reachable after its last message. It allows
+     * for the polling interval of an idle node, and for repeated polls on a link with loss.
      */
-    private static final Duration REACHABLE_WINDOW = Duration.ofSeconds(30);
+    private static final Duration REACHABLE_WINDOW = Duration.ofSeconds(40);
 
     /**
      * The sender key for all LAN announcements. They share one quota, because their senders are not
@@ -466,6 +465,9 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                         + remoteDatagrams.takeOverrun();
         if (overrun > 0) {
             handle(new ReplicaInput.QueueOverflowed(overrun));
+        }
+        if (statusRegistry.gossipRequested().getAndSet(false)) {
+            replica.pollSoon();
         }
         for (int due = gossipTicker.isSlow() ? 2 : 1; due > 0; due--) {
             handle(new ReplicaInput.Tick());

@@ -33,6 +33,9 @@ public final class FlightRecorder {
 
     static final long SAMPLE_MILLIS = 10_000;
 
+    /** More than the packets per minute in an idle tunnel, and less than the probes in another. */
+    private static final int MAX_IDLE_PACKETS = 60;
+
     private final LongSupplier millis;
     private final Map<String, History> histories = new HashMap<>();
     private volatile Consumer<String> listener = _ -> {};
@@ -169,6 +172,21 @@ public final class FlightRecorder {
     public synchronized boolean hasFailed(String peer) {
         var history = histories.get(peer);
         return history != null && !history.beforeFailure.isEmpty();
+    }
+
+    /** Returns whether a peer's tunnels have had more packets in the last minute than when idle. */
+    public synchronized boolean hasTraffic(String peer) {
+        var history = histories.get(peer);
+        if (history == null) {
+            return false;
+        }
+        long since = millis.getAsLong() - 60_000;
+        var counts =
+                history.samples.stream()
+                        .filter(each -> each.at() >= since)
+                        .mapToLong(each -> each.in() + each.out())
+                        .summaryStatistics();
+        return counts.getCount() > 0 && counts.getMax() - counts.getMin() > MAX_IDLE_PACKETS;
     }
 
     private void failed(String peer, History history) {

@@ -11,8 +11,10 @@ import io.selvedge.model.Scope;
 import io.selvedge.paths.ClusterPath;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.PathHealth;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
+import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.service.EndpointLocality;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
@@ -23,6 +25,7 @@ import io.selvedge.replication.trust.View;
 import io.selvedge.report.Outbox;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,6 +35,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +44,8 @@ import org.jspecify.annotations.Nullable;
  * never wait for an actor.
  */
 public final class StatusRegistry {
+    private final AtomicBoolean gossipRequested = new AtomicBoolean();
+
     /**
      * The status of record replication: the node's grant, the digests of its records, and whether a
      * cloud node was recently reachable.
@@ -539,5 +545,32 @@ public final class StatusRegistry {
         return faultFree && peerHealth.stream().allMatch(PathHealth.HEALTHY::equals)
                 ? PathHealth.HEALTHY
                 : PathHealth.DEGRADED;
+    }
+
+    /** Returns the flag with which a check asks an idle node for gossip that it can observe. */
+    public AtomicBoolean gossipRequested() {
+        return gossipRequested;
+    }
+
+    /** Returns the quality of the path to the named peer. */
+    public PathQuality quality(String peer) {
+        var health = tunnels().health().get(peer);
+        return health == null || health.health() == PathHealth.DOWN
+                ? PathQuality.UNKNOWN
+                : health.quality();
+    }
+
+    /** Returns the quality of the fastest working tunnel to or from a connector. */
+    public PathQuality link() {
+        var state = viewAndPlan();
+        if (state == null) {
+            return PathQuality.UNKNOWN;
+        }
+        return state.plan().peers().values().stream()
+                .filter(peer -> peer.kind() == PeerPlan.Kind.CONNECTOR)
+                .map(peer -> quality(peer.name()))
+                .filter(PathQuality::isMeasured)
+                .min(Comparator.comparingDouble(PathQuality::roundTripMillis))
+                .orElse(PathQuality.UNKNOWN);
     }
 }

@@ -7,6 +7,7 @@ import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.paths.IkeProber;
+import io.selvedge.node.paths.PodActivity;
 import io.selvedge.node.paths.UdpIkeProber;
 import io.selvedge.node.replication.AddressScanSchedule;
 import io.selvedge.node.replication.UnderlayAddressReader;
@@ -66,6 +67,7 @@ public final class UplinkController implements AutoCloseable {
     private final UnderlayAddressReader host;
     private final AddressScanSchedule scanSchedule;
     private final StatusRegistry statusRegistry;
+    private final PodActivity activity;
     private final Path choiceFile;
     private final Map<String, UplinkMeter> meters = new HashMap<>();
     private final Map<Uplink, IkeProber> ikeProbers = new HashMap<>();
@@ -75,6 +77,7 @@ public final class UplinkController implements AutoCloseable {
     private List<Uplink> present = List.of();
     private HostNetwork localNetwork = HostNetwork.UNKNOWN;
     private String savedChoice = "";
+    private int secondsInRound;
 
     /**
      * Creates a controller for the uplinks in the node's settings.
@@ -83,11 +86,15 @@ public final class UplinkController implements AutoCloseable {
      *     may have changed
      */
     public UplinkController(
-            NodeSettings node, LongSupplier changes, StatusRegistry statusRegistry) {
+            NodeSettings node,
+            LongSupplier changes,
+            StatusRegistry statusRegistry,
+            PodActivity activity) {
         this.settings = node.uplinks();
         this.host = UnderlayAddressReader.of(node);
         this.scanSchedule = new AddressScanSchedule(changes);
         this.statusRegistry = statusRegistry;
+        this.activity = activity;
         this.choiceFile = node.dataDir().resolve("uplink");
         for (var each : settings.configured()) {
             if (each.budget() != null) {
@@ -107,17 +114,23 @@ public final class UplinkController implements AutoCloseable {
         var usable = present.stream().filter(each -> !isExhausted(each.device())).toList();
         var candidates = usable.size() < 2 ? List.<Candidate>of() : candidates(usable);
         var current = selector();
-        var probes =
-                current.next(
-                        candidates.isEmpty()
-                                ? usable.stream()
-                                        .map(each ->
-                                                new Candidate(
-                                                        each, ProbePolicy.ON_FAILURE, List.of()))
-                                        .toList()
-                                : candidates,
-                        !candidates.isEmpty() && areConnectorsUnhealthy());
-        sendProbes(probes);
+        // A round lasts until its replies can have arrived, unless the active uplink is gone.
+        if (++secondsInRound * 1_000 >= statusRegistry.link().timeoutMillis()
+                || usable.stream().noneMatch(each -> each.equals(current.chosen()))) {
+            secondsInRound = 0;
+            sendProbes(
+                    current.next(
+                            candidates.isEmpty()
+                                    ? usable.stream()
+                                            .map(each ->
+                                                    new Candidate(
+                                                            each,
+                                                            ProbePolicy.ON_FAILURE,
+                                                            List.of()))
+                                            .toList()
+                                    : candidates,
+                            !candidates.isEmpty() && areConnectorsUnhealthy()));
+        }
         var chosen = current.chosen();
         var selected =
                 Stream.concat(
@@ -270,7 +283,7 @@ public final class UplinkController implements AutoCloseable {
                     .findAny()
                     .isPresent()) {
                 var policy =
-                        meters.containsKey(uplink.device())
+                        meters.containsKey(uplink.device()) || activity.isIdle()
                                 ? ProbePolicy.METERED
                                 : isManaged() ? ProbePolicy.ALWAYS : ProbePolicy.ON_FAILURE;
                 candidates.add(
@@ -307,7 +320,8 @@ public final class UplinkController implements AutoCloseable {
         return peers().filter(peer -> peer.daemon() == PeerPlan.Daemon.RELAY)
                 .flatMap(peer ->
                         Stream.ofNullable(statusRegistry.tunnels().health().get(peer.name())))
-                .noneMatch(known -> known.health() == PathHealth.HEALTHY);
+                .noneMatch(known ->
+                        known.health() == PathHealth.HEALTHY && !known.quality().isSuspect());
     }
 
     private void sendProbes(Map<Uplink, List<IkeEndpoint>> probes) {

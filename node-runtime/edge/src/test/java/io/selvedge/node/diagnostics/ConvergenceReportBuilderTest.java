@@ -197,7 +197,9 @@ class ConvergenceReportBuilderTest {
                                 problem,
                                 NodeCheckResult.Verdict.UNKNOWN,
                                 null,
-                                false),
+                                false,
+                                null,
+                                null),
                         new ChangeApplyTimings(
                                 HistogramSnapshot.EMPTY.with(0.5).with(2.5),
                                 HistogramSnapshot.EMPTY,

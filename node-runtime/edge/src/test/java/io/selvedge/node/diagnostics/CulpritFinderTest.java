@@ -126,7 +126,9 @@ class CulpritFinderTest {
                                 ? NodeCheckResult.Verdict.HEALTHY
                                 : new NodeCheckResult.Verdict("down", reason, "a cause"),
                         null,
-                        false));
+                        false,
+                        null,
+                        null));
     }
 
     private List<String> unhealthy() {

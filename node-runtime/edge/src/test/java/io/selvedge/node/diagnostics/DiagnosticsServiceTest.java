@@ -11,6 +11,7 @@ import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.PathHealth;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
@@ -260,7 +261,7 @@ class DiagnosticsServiceTest {
                         new StatusRegistry(),
                         new ChangeLog(System::nanoTime),
                         (_, _, _) -> new CompletableFuture<>(),
-                        (_, _, _) -> List.of(),
+                        (_, _, _, _) -> List.of(),
                         _ -> Optional.empty(),
                         List::of);
         assertThat(
@@ -302,7 +303,7 @@ class DiagnosticsServiceTest {
                         (_, _, _) ->
                                 CompletableFuture.failedStage(
                                         new IllegalStateException("it is starting")),
-                        (_, _, _) -> List.of(),
+                        (_, _, _, _) -> List.of(),
                         _ -> Optional.empty(),
                         List::of);
         assertThat(parse(starting.answer(List.of("checks"))).at("/body/nodes/1/problem"))
@@ -363,7 +364,12 @@ class DiagnosticsServiceTest {
                 .forEach(peer ->
                         tunnels.put(
                                 peer.name(),
-                                new PeerHealth(peer.name(), PathHealth.HEALTHY, 1, null)));
+                                new PeerHealth(
+                                        peer.name(),
+                                        PathHealth.HEALTHY,
+                                        1,
+                                        null,
+                                        PathQuality.UNKNOWN)));
         statusRegistry.publish(new StatusRegistry.Tunnels(tunnels));
     }
 
@@ -414,7 +420,7 @@ class DiagnosticsServiceTest {
                                             new TimeoutException("node is unresponsive"))
                                     : CompletableFuture.completedStage(reply);
                         },
-                        (source, to, count) -> {
+                        (source, to, count, _) -> {
                             echoCompletion.join();
                             echoRequests.add(source + " " + to + " " + count);
                             return unresponsivePods.contains(to.toString()) ? LOST : echoes;

@@ -10,6 +10,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.node.status.FlightRecorder;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathHealth;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.plan.CloudPlan;
 import io.selvedge.plan.Plan;
@@ -49,9 +50,9 @@ class FlightRecordWriterTest {
                                 _ -> CompletableFuture.completedStage(answer.get()),
                                 Duration.ofMillis(50))
                         ::failed);
-        recorder.observe(new PeerHealth("edge2", PathHealth.HEALTHY, 0, null));
+        recorder.observe(new PeerHealth("edge2", PathHealth.HEALTHY, 0, null, PathQuality.UNKNOWN));
         now.set(5_000);
-        recorder.observe(new PeerHealth("edge2", PathHealth.DOWN, 0, null));
+        recorder.observe(new PeerHealth("edge2", PathHealth.DOWN, 0, null, PathQuality.UNKNOWN));
         IntStream.range(0, 1_000).forEach(i -> recorder.note("edge2", "try " + i));
         Callable<String> newest =
                 () -> {
@@ -105,8 +106,8 @@ class FlightRecordWriterTest {
     }
 
     private void failTunnel(String peer) {
-        recorder.observe(new PeerHealth(peer, PathHealth.HEALTHY, 0, null));
-        recorder.observe(new PeerHealth(peer, PathHealth.DOWN, 0, null));
+        recorder.observe(new PeerHealth(peer, PathHealth.HEALTHY, 0, null, PathQuality.UNKNOWN));
+        recorder.observe(new PeerHealth(peer, PathHealth.DOWN, 0, null, PathQuality.UNKNOWN));
     }
 
     private static Plan withoutPeers() {

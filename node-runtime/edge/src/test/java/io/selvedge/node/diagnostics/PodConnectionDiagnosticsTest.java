@@ -497,7 +497,7 @@ class PodConnectionDiagnosticsTest {
                             : CompletableFuture.completedStage(reply);
                 },
                 // The policy drops pings to the database pod.
-                (_, to, _) -> List.of(to.toString().equals("10.244.2.5") ? -1.0 : 1.0),
+                (_, to, _, _) -> List.of(to.toString().equals("10.244.2.5") ? -1.0 : 1.0),
                 _ -> Optional.empty(),
                 List::of);
     }

@@ -263,7 +263,7 @@ class RemoteClusterDiagnosticsTest {
                 new ChangeLog(System::nanoTime),
                 (_, line, _) ->
                         CompletableFuture.completedStage(node(EDGE).answerRemote(connector, line)),
-                (_, to, _) -> {
+                (_, to, _, _) -> {
                     pinged.add(to.toString());
                     return List.of(roundTrip);
                 },

@@ -21,7 +21,7 @@ class PathMtusTest {
                     0,
                     PeerPath.Details.NONE);
 
-    private final PathMtus mtus = new PathMtus();
+    private final PathMtus mtus = new PathMtus(_ -> true);
 
     @Test
     void reportsPodOnlyMtuLossWithoutClamping() {
@@ -45,5 +45,16 @@ class PathMtusTest {
 
         assertThat(mtus.isDue(PATH, 14_000)).isFalse();
         assertThat(mtus.isDue(PATH, 16_000)).isTrue();
+    }
+
+    @Test
+    void measuresIdlePathRarelyUnlessFirewallChanges() {
+        var idle = new PathMtus(_ -> false);
+        var _ = idle.store(PATH, new Result(0, 0), 0);
+        assertThat(idle.isDue(PATH, 1_000_000)).isFalse();
+        assertThat(idle.isDue(PATH, 2_000_000)).isTrue();
+
+        idle.invalidate(1_000_000);
+        assertThat(idle.isDue(PATH, 1_000_000)).isTrue();
     }
 }

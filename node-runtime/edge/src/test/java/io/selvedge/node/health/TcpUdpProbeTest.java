@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.health.UnreachablePeer.Kind;
+import io.selvedge.paths.PathQuality;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -30,10 +31,10 @@ class TcpUdpProbeTest {
         probe.invalidate(50_000);
         assertThat(probe.due(peers, 50_000)).containsExactly(peer);
         probe.storeResults(peers, Map.of(peer, Kind.UDP), 52_000);
-        assertThat(probe.blockedProtocol(peer)).isNull();
+        assertThat(probe.blockedProtocol(peer, PathQuality.UNKNOWN)).isNull();
         assertThat(probe.due(peers, 52_000)).containsExactly(peer);
         probe.storeResults(peers, Map.of(peer, Kind.UDP), 54_000);
-        assertThat(probe.blockedProtocol(peer)).isEqualTo(Kind.UDP);
+        assertThat(probe.blockedProtocol(peer, PathQuality.UNKNOWN)).isEqualTo(Kind.UDP);
         assertThat(probe.due(peers, 55_000)).isEmpty();
     }
 
@@ -57,6 +58,6 @@ class TcpUdpProbeTest {
             assertThat(next).hasSameSizeAs(first).contains(lost);
             probe.storeResults(next, Map.of(lost, Kind.TCP), now);
         }
-        assertThat(probe.blockedProtocol(lost)).isEqualTo(Kind.TCP);
+        assertThat(probe.blockedProtocol(lost, PathQuality.UNKNOWN)).isEqualTo(Kind.TCP);
     }
 }

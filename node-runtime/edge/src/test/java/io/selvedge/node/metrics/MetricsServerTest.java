@@ -9,6 +9,7 @@ import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.PathHealth;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerHealth.Step;
@@ -72,11 +73,16 @@ class MetricsServerTest {
                 .contains("no plan has been applied");
         statusRegistry.publish(
                 new StatusRegistry.HostState(new SmallFabric("127.0.87.0/24", 1).plan(1), true));
-        setTunnelHealth(new PeerHealth("edge2", PathHealth.HEALTHY, 1, null));
+        setTunnelHealth(new PeerHealth("edge2", PathHealth.HEALTHY, 1, null, PathQuality.UNKNOWN));
         assertThat(get("/readyz").body()).isEqualTo("healthy\n");
         assertThat(get("/readyz").statusCode()).isEqualTo(200);
         setTunnelHealth(
-                new PeerHealth("edge2", PathHealth.DOWN, 1, new Fault(Step.ROUTE, "no route")));
+                new PeerHealth(
+                        "edge2",
+                        PathHealth.DOWN,
+                        1,
+                        new Fault(Step.ROUTE, "no route"),
+                        PathQuality.UNKNOWN));
         statusRegistry.faults().raise("ipsec", "its daemon does not start");
         assertThat(get("/readyz").statusCode()).isEqualTo(503);
         assertThat(get("/readyz").body())

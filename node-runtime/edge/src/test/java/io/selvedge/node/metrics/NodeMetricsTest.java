@@ -30,6 +30,7 @@ import io.selvedge.node.status.UplinkState;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.DataBudget;
 import io.selvedge.paths.PathHealth;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.pki.CertificateAuthority;
@@ -220,7 +221,9 @@ class NodeMetricsTest {
                             List.of(),
                             0,
                             PeerPath.Details.NONE));
-            healths.put(peer, new PeerHealth(peer, health, 1, null));
+            healths.put(
+                    peer,
+                    new PeerHealth(peer, health, 1, null, new PathQuality(640, 900, 0.02, 0)));
         }
         var fabric = new SmallFabric("127.0.87.0/24", 1);
         var facts =
@@ -270,7 +273,7 @@ class NodeMetricsTest {
         statusRegistry.changeLatencies().passStarted();
         statusRegistry.changeLatencies().passSucceeded(500_000_000);
         ledger.add("nft", 3, "why", Instant.EPOCH);
-        probes.counting(Purpose.PATH, _ -> {}).missed(IpAddress.parse("10.0.0.1"));
+        probes.counting(Purpose.PATH, (_, _) -> {}).missed(IpAddress.parse("10.0.0.1"));
         writeCertificates();
     }
 

@@ -128,6 +128,7 @@ class ClusterTunnelsNetnsIT {
                                                     : Purpose.CLUSTER),
                             UdpIkeProber::new,
                             _ -> _ -> {},
+                            new PodActivity(MonotonicClock::nowMillis),
                             InstantSource.system()),
                     MonotonicClock::nowMillis,
                     mailbox::add);
@@ -141,7 +142,7 @@ class ClusterTunnelsNetnsIT {
                             tos,
                             purpose,
                             listener,
-                            new ProbeRate(MonotonicClock::nowMillis, () -> false));
+                            new ProbeRate(MonotonicClock::nowMillis));
         }
 
         void applyPlan() throws IOException {

@@ -8,13 +8,17 @@ import io.selvedge.driver.memory.MemoryPinger;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.paths.IcmpProber.Purpose;
 import io.selvedge.paths.HealthProbeHistory;
+import io.selvedge.paths.PathQuality;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
+import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the probe rates of {@link IcmpProber} with a virtual clock. */
 class IcmpProberTest {
@@ -23,7 +27,8 @@ class IcmpProberTest {
     private static final SortedSet<IpAddress> PEERS = new TreeSet<>(List.of(PEER));
 
     private final MemoryPinger pinger = new MemoryPinger();
-    private final ProbeRate rate = new ProbeRate(pinger::nowMillis, () -> false);
+    private final PodActivity activity = new PodActivity(pinger::nowMillis);
+    private final ProbeRate rate = new ProbeRate(pinger::nowMillis, () -> false, activity);
     private final List<Long> replies = new ArrayList<>();
     private final List<Long> losses = new ArrayList<>();
 
@@ -32,7 +37,7 @@ class IcmpProberTest {
         var listener =
                 new IcmpProber.Listener() {
                     @Override
-                    public void answered(IpAddress address) {
+                    public void answered(IpAddress address, double millis) {
                         if (address.equals(PEER)) {
                             replies.add(pinger.nowMillis());
                         }
@@ -196,6 +201,55 @@ class IcmpProberTest {
         pinger.advance(10_000);
 
         assertThat(losses).isEmpty();
+    }
+
+    @Test
+    void probesRarelyWhileIdleAndImmediatelyAfterPodTraffic() {
+        activity.monitoredIf(() -> true);
+        idle(Purpose.PATH, PEERS);
+        pinger.advance(PodActivity.IDLE_AFTER_MILLIS);
+        replies.clear();
+        pinger.advance(300_000);
+        assertThat(replies).hasSize(10);
+
+        activity.record();
+        pinger.advance(4_100);
+        assertThat(replies).hasSize(13);
+    }
+
+    @Test
+    void seldomProbesFastBecauseOfUsualLoss() {
+        idle(Purpose.HEALTH, PEERS);
+        var random = new SplittableRandom(1);
+        for (int step = -60_000; step < 360_000; step++) {
+            if (step == 0) {
+                replies.clear();
+            }
+            if (random.nextInt(10) == 0) {
+                pinger.responding().clear();
+            } else {
+                pinger.responding().add(PEER);
+            }
+            pinger.advance(10);
+        }
+        assertThat(replies)
+                .as("replies in an hour, with 240 on a clean link")
+                .hasSizeBetween(230, 500);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 100})
+    void probesUntilOutageHasOutlastedStall(int addresses) {
+        var all = new TreeSet<>(PEERS);
+        IntStream.range(1, addresses).forEach(i -> all.add(IpAddress.parse("100.71.1." + i)));
+        pinger.responding().addAll(all);
+        open(Purpose.HEALTH).watch(all, all);
+        pinger.advance(10_000);
+        pinger.responding().remove(PEER);
+        pinger.advance(15_000);
+
+        assertThat(losses.getLast() - losses.getFirst())
+                .isBetween((long) PathQuality.STALL_MILLIS, 8_000L);
     }
 
     @Test

@@ -36,6 +36,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -93,6 +94,7 @@ class PathsActorTest {
                                         _ -> (_, _, _) -> new FakeProber(),
                                         _ -> new FakeIkeProber(),
                                         _ -> _ -> {},
+                                        new PodActivity(MonotonicClock::nowMillis),
                                         InstantSource.system()),
                                 statusRegistry,
                                 busy::get,
@@ -137,6 +139,7 @@ class PathsActorTest {
             Objects.requireNonNull(probeListeners.get(IpResource.PROBE_TOS))
                     .missed(fabric.address(2));
             deliverProbeReply(0, 0);
+            deliverProbeReply(IpResource.RELAY_PROBE_TOS, 2);
         }
         awaitPath(PathType.RELAY);
         assertThat(directRoutes()).isEmpty();
@@ -201,6 +204,9 @@ class PathsActorTest {
     }
 
     private void startNewActor(ActorTestKit system, LongSupplier millis) {
+        var now = new AtomicLong();
+        var activity = new PodActivity(() -> now.addAndGet(PodActivity.IDLE_AFTER_MILLIS));
+        activity.monitoredIf(() -> true);
         var parts =
                 new PathController.Dependencies(
                         relay,
@@ -217,6 +223,7 @@ class PathsActorTest {
                         _ -> (_, _, _) -> new FakeProber(),
                         _ -> new FakeIkeProber(),
                         _ -> _ -> {},
+                        activity,
                         InstantSource.system());
         statusRegistry.publish(new StatusRegistry.Paths(new TreeMap<>(), false));
         actor = system.spawn(PathsActor.create(parts, statusRegistry, busy::get, millis));
@@ -234,7 +241,7 @@ class PathsActorTest {
     }
 
     private void deliverProbeReply(int tos, int node) {
-        Objects.requireNonNull(probeListeners.get(tos)).answered(fabric.address(node));
+        Objects.requireNonNull(probeListeners.get(tos)).answered(fabric.address(node), 0);
     }
 
     private void awaitPath(PathType expected) {

@@ -15,7 +15,8 @@ class ProbeRateTest {
     private final AtomicLong now = new AtomicLong(1_000_000);
     private final AtomicInteger notifications = new AtomicInteger();
     private final AtomicBoolean busy = new AtomicBoolean();
-    private final ProbeRate probeRate = new ProbeRate(now::get, busy::get);
+    private final ProbeRate probeRate =
+            new ProbeRate(now::get, busy::get, new PodActivity(now::get));
 
     @Test
     void alertNotifiesOnceAndExpires() {
@@ -65,10 +66,20 @@ class ProbeRateTest {
 
     @Test
     void capsTotalProbeRateWhenOverloaded() {
-        var busy = new ProbeRate(() -> 0, () -> true);
+        var busy = new ProbeRate(() -> 0, () -> true, new PodActivity(() -> 0));
         busy.addAddresses(30);
         busy.startFastMode();
 
         assertThat(30 * 1_000 / busy.periodMillis()).isEqualTo(25);
+    }
+
+    @Test
+    void followsSlowPathUntilFastPathIsSuspect() {
+        probeRate.startFastMode(4_000);
+        probeRate.startFastMode();
+        assertThat(probeRate.periodMillis()).isEqualTo(500);
+
+        probeRate.startFastMode(201);
+        assertThat(probeRate.periodMillis()).isEqualTo(80);
     }
 }

@@ -8,6 +8,7 @@ import io.selvedge.explain.GrantDigest;
 import io.selvedge.node.status.ApplyHistory.AppliedRevision;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.PathHealth;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -68,10 +69,16 @@ class ApplyHistoryTest {
                 .forEach(peer ->
                         tunnels.put(
                                 peer.name(),
-                                new PeerHealth(peer.name(), PathHealth.DOWN, 1, null)));
+                                new PeerHealth(
+                                        peer.name(),
+                                        PathHealth.DOWN,
+                                        1,
+                                        null,
+                                        PathQuality.UNKNOWN)));
         statusRegistry.publish(new StatusRegistry.Tunnels(tunnels));
         assertThat(statusRegistry.applyHistory().isPending()).isTrue();
-        tunnels.replaceAll((peer, _) -> new PeerHealth(peer, PathHealth.HEALTHY, 1, null));
+        tunnels.replaceAll((peer, _) ->
+                new PeerHealth(peer, PathHealth.HEALTHY, 1, null, PathQuality.UNKNOWN));
         statusRegistry.publish(new StatusRegistry.Tunnels(tunnels));
         assertThat(statusRegistry.applyHistory().isPending()).isFalse();
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.PathHealth;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
 import java.util.Map;
 import java.util.TreeMap;
@@ -93,7 +94,12 @@ class ChangeLatenciesTest {
                         new TreeMap<>(
                                 Map.of(
                                         "previous",
-                                        new PeerHealth("previous", PathHealth.HEALTHY, 1, null)))));
+                                        new PeerHealth(
+                                                "previous",
+                                                PathHealth.HEALTHY,
+                                                1,
+                                                null,
+                                                PathQuality.UNKNOWN)))));
         statusRegistry.changeLatencies().planned(System.nanoTime());
         statusRegistry.changeLatencies().passStarted();
         statusRegistry.changeLatencies().passSucceeded(System.nanoTime());
@@ -107,7 +113,12 @@ class ChangeLatenciesTest {
                 .forEach(peer ->
                         tunnels.put(
                                 peer.name(),
-                                new PeerHealth(peer.name(), PathHealth.HEALTHY, 1, null)));
+                                new PeerHealth(
+                                        peer.name(),
+                                        PathHealth.HEALTHY,
+                                        1,
+                                        null,
+                                        PathQuality.UNKNOWN)));
         statusRegistry.publish(new StatusRegistry.Tunnels(tunnels));
         assertThat(tunnels).isNotEmpty();
         assertThat(statusRegistry.changeLatencies().toHealthy().cumulativeCounts()).endsWith(1);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.PathHealth;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
 import java.util.List;
@@ -78,8 +79,9 @@ class OwnHealthTest {
             tunnels.put(
                     name,
                     List.of(failedPeers).contains(name)
-                            ? new PeerHealth(name, PathHealth.DOWN, 1, fault)
-                            : new PeerHealth(name, PathHealth.HEALTHY, 1, null));
+                            ? new PeerHealth(name, PathHealth.DOWN, 1, fault, PathQuality.UNKNOWN)
+                            : new PeerHealth(
+                                    name, PathHealth.HEALTHY, 1, null, PathQuality.UNKNOWN));
             paths.put(
                     name,
                     new PeerPath(

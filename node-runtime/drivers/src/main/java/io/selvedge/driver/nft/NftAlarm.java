@@ -3,24 +3,58 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.HostNetworkSettings;
+import io.selvedge.plan.IpResource;
+import io.selvedge.plan.Plan;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects signs of packet loss with nftables quotas. The kernel sends a notification when a quota
- * is depleted, so no polling is needed while traffic is healthy.
+ * Detects pod traffic and signs of packet loss with nftables quotas. The kernel sends a
+ * notification when a quota is depleted, so no polling is needed while traffic is healthy.
  *
  * <p>Each alarm has its own table. On a kernel without quota support the alarm is unavailable, and
  * other checks must detect the problem.
  */
-public enum NftPacketLossAlarm {
+public enum NftAlarm {
+    /**
+     * Fires when a packet passes a tunnel, unless it is a probe of a tunnel or from a cloud agent,
+     * or is exempted by {@link #exemptions}.
+     */
+    TRAFFIC(
+            "selvedge-traffic",
+            """
+            chain traffic {
+            	ip dscp 0x05 accept
+            	ip6 dscp 0x05 accept
+            	ip6 daddr ff00::/8 accept
+            	meta l4proto icmp ip length 33 accept
+            	meta l4proto icmpv6 ip6 length 13 accept
+            EXEMPTIONS
+            	quota name "first"
+            }
+            chain enters {
+            	type filter hook prerouting priority mangle; policy accept;
+            	iifname TUNNELS goto traffic
+            	iifname OVERLAY goto traffic
+            }
+            chain leaves {
+            	type filter hook postrouting priority mangle; policy accept;
+            	oifname TUNNELS goto traffic
+            	oifname OVERLAY goto traffic
+            }
+            """,
+            List.of()),
+
     /** Fires when a pod retransmits the SYN of a TCP connection through a tunnel. */
     UNANSWERED(
             "selvedge-unanswered",
@@ -80,11 +114,11 @@ public enum NftPacketLossAlarm {
      */
     public static final int AGENT_PROBE_BYTES = 5;
 
-    private static final Logger LOG = LoggerFactory.getLogger(NftPacketLossAlarm.class);
+    private static final Logger LOG = LoggerFactory.getLogger(NftAlarm.class);
 
     /**
-     * The minimum interval between two packet loss alarms. Without it, a pod that repeatedly
-     * connects to a nonexistent destination would trigger the alarm constantly.
+     * The minimum interval between two alarms. Without it, a pod that repeatedly connects to a
+     * nonexistent destination would trigger the alarm constantly.
      */
     private static final Duration MIN_ALARM_INTERVAL = Duration.ofSeconds(30);
 
@@ -100,7 +134,7 @@ public enum NftPacketLossAlarm {
     /** The nft script that inserts additional rules after the alarm has fired. */
     private final String onFireRules;
 
-    NftPacketLossAlarm(String name, String chains, List<String> onFireRules) {
+    NftAlarm(String name, String chains, List<String> onFireRules) {
         this.onFireRules =
                 onFireRules.stream()
                         .map(rule -> "insert rule inet %s %s\n".formatted(name, rule))
@@ -125,15 +159,45 @@ public enum NftPacketLossAlarm {
     /**
      * Arms the alarm by installing its table after a short delay.
      *
+     * @param plan supplies the current plan, or null, each time that the table is installed
      * @param listener runs on its own thread when the alarm fires; the table is not reset until the
      *     listener returns
      */
-    public Armed arm(CommandRunner commands, Runnable listener) {
-        return arm(commands, REARM_DELAY, listener);
+    public Armed arm(CommandRunner commands, Supplier<@Nullable Plan> plan, Runnable listener) {
+        return arm(commands, plan, REARM_DELAY, listener);
     }
 
-    Armed arm(CommandRunner commands, Duration rearmDelay, Runnable listener) {
-        var armed = new Armed(commands, rearmDelay, listener);
+    /** Returns the rules that exempt the agent's own traffic and that of the probe pod. */
+    private static String exemptions(@Nullable Plan plan) {
+        var rules = new StringBuilder();
+        if (plan == null) {
+            return "";
+        }
+        for (var planned : plan.filter().values()) {
+            if (planned.resource() instanceof FilterResource.FabricCidr(var cidr)) {
+                rules.append(
+                        "%1$s saddr %2$s %1$s daddr %2$s accept\n"
+                                .formatted(cidr.isV6() ? "ip6" : "ip", cidr));
+            }
+        }
+        for (var planned : plan.ip().values()) {
+            if (planned.resource() instanceof IpResource.ProbePod(_, var cidrs)) {
+                cidrs.forEach(cidr ->
+                        rules.append(
+                                "%1$s saddr %2$s accept\n%1$s daddr %2$s accept\n"
+                                        .formatted(
+                                                cidr.isV6() ? "ip6" : "ip", cidr.probeAddress())));
+            }
+        }
+        return rules.toString();
+    }
+
+    Armed arm(
+            CommandRunner commands,
+            Supplier<@Nullable Plan> plan,
+            Duration rearmDelay,
+            Runnable listener) {
+        var armed = new Armed(commands, plan, rearmDelay, listener);
         armed.rearm();
         return armed;
     }
@@ -141,14 +205,21 @@ public enum NftPacketLossAlarm {
     /** A quota alarm that has been armed on a host. Thread-safe. */
     public final class Armed {
         private final CommandRunner commands;
+        private final Supplier<@Nullable Plan> plan;
         private final Duration rearmDelay;
         private final Runnable listener;
         private final AtomicBoolean rearmScheduled = new AtomicBoolean();
         private final AtomicBoolean firing = new AtomicBoolean();
+        private volatile boolean installed;
         private volatile long nextArmAt = System.nanoTime();
 
-        private Armed(CommandRunner commands, Duration rearmDelay, Runnable listener) {
+        private Armed(
+                CommandRunner commands,
+                Supplier<@Nullable Plan> plan,
+                Duration rearmDelay,
+                Runnable listener) {
             this.commands = commands;
+            this.plan = plan;
             this.rearmDelay = rearmDelay;
             this.listener = listener;
         }
@@ -160,6 +231,11 @@ public enum NftPacketLossAlarm {
             if (firing.compareAndSet(false, true)) {
                 Thread.ofVirtual().name(name).start(this::runListener);
             }
+        }
+
+        /** Returns whether the last attempt to install the alarm's table has succeeded. */
+        public boolean isInstalled() {
+            return installed;
         }
 
         private void runListener() {
@@ -204,19 +280,25 @@ public enum NftPacketLossAlarm {
                     quota first { over 1 bytes }
                     %2$s}
                     """
-                            .formatted(table(), chains.replace("TUNNELS", tunnels));
-            load(script);
+                            .formatted(
+                                    table(),
+                                    chains.replace("TUNNELS", tunnels)
+                                            .replace("OVERLAY", HostNetworkSettings.OVERLAY_DEVICE)
+                                            .replace("EXEMPTIONS", exemptions(plan.get())));
+            installed = load(script);
         }
 
-        private void load(String script) {
+        private boolean load(String script) {
             try {
                 commands.run(script, "nft", "-f", "-");
+                return true;
             } catch (IOException failed) {
                 LOG.atInfo().log(
                         "failed to install the optional nftables table {}, continuing"
                                 + " without it: {}",
                         name,
                         failed.getMessage());
+                return false;
             }
         }
     }

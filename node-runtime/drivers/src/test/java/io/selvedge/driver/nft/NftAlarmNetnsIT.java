@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
  * the far side of a tunnel device.
  */
 @Tag("kernel")
-class NftPacketLossAlarmNetnsIT {
+class NftAlarmNetnsIT {
     private final NetworkNamespace pod = NetworkNamespace.create("machine-u");
     private final NetworkNamespace node = NetworkNamespace.create("machine-u");
     private final NetworkNamespace peer = NetworkNamespace.create("machine-u");
@@ -51,11 +51,10 @@ class NftPacketLossAlarmNetnsIT {
     void firesWhenPodGetsNoResponse() {
         try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
             var alarm =
-                    NftPacketLossAlarm.UNANSWERED.arm(
-                            node.commands(), Duration.ZERO, alarms::incrementAndGet);
-            kernel.onQuotaDepleted(NftPacketLossAlarm.UNANSWERED.tableName(), alarm::fire);
-            await().until(() ->
-                    node.exec("nft list tables").contains(NftPacketLossAlarm.UNANSWERED.table()));
+                    NftAlarm.UNANSWERED.arm(
+                            node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
+            kernel.onQuotaDepleted(NftAlarm.UNANSWERED.tableName(), alarm::fire);
+            await().until(() -> node.exec("nft list tables").contains(NftAlarm.UNANSWERED.table()));
 
             assertThat(connectFromPod())
                     .as("a refusal is a response")
@@ -72,19 +71,17 @@ class NftPacketLossAlarmNetnsIT {
     void firesWhenProbesOfCloudAgentAreDroppedButNotForOtherPings() {
         try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
             var alarm =
-                    NftPacketLossAlarm.UNRELAYED.arm(
-                            node.commands(), Duration.ZERO, alarms::incrementAndGet);
-            kernel.onQuotaDepleted(NftPacketLossAlarm.UNRELAYED.tableName(), alarm::fire);
-            await().until(() ->
-                    node.exec("nft list tables").contains(NftPacketLossAlarm.UNRELAYED.table()));
+                    NftAlarm.UNRELAYED.arm(
+                            node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
+            kernel.onQuotaDepleted(NftAlarm.UNRELAYED.tableName(), alarm::fire);
+            await().until(() -> node.exec("nft list tables").contains(NftAlarm.UNRELAYED.table()));
             var ping = "fping --count=3 --period=100 --size=%d 198.51.100.2";
-            assertThat(pod.succeeds(ping.formatted(NftPacketLossAlarm.AGENT_PROBE_BYTES))).isTrue();
+            assertThat(pod.succeeds(ping.formatted(NftAlarm.AGENT_PROBE_BYTES))).isTrue();
             node.exec("iptables -A FORWARD -i ipsec1 -j DROP");
             assertThat(pod.succeeds(ping.formatted(56))).isFalse();
             await().during(Duration.ofMillis(500)).until(() -> alarms.get() == 0);
 
-            assertThat(pod.succeeds(ping.formatted(NftPacketLossAlarm.AGENT_PROBE_BYTES)))
-                    .isFalse();
+            assertThat(pod.succeeds(ping.formatted(NftAlarm.AGENT_PROBE_BYTES))).isFalse();
             await().atMost(Duration.ofSeconds(5)).until(() -> alarms.get() == 1);
         }
     }

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.ipsec;
+
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.netlink.Libc;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Limits the packets that wait in an IKE daemon with userspace ESP, whose own queues are unbounded.
+ * Thread-safe.
+ *
+ * <p>On a slow link, the daemon waits for room in its socket's send buffer, so the link never drops
+ * a packet and TCP never slows down. A large buffer moves the packets to the link's own queue. If
+ * the CPU is the limit, the daemon's memory grows. Each UDP sender is then limited to half of the
+ * daemon's packet rate, until none has exceeded that for a minute. A restart is the last resort.
+ */
+public final class CharonQueueLimiter {
+    /** The nftables table that limits the UDP senders. */
+    public static final String TABLE = "inet selvedge-overload";
+
+    private static final Logger LOG = LoggerFactory.getLogger(CharonQueueLimiter.class);
+
+    /** More than the default queue of a network device, which is 1,000 packets. */
+    private static final int SEND_BUFFER_BYTES = 4 << 20;
+
+    private static final long MAX_QUEUE_BYTES = 64 << 20;
+
+    /** More than the memory of one connection with its SAs. */
+    private static final long CONNECTION_BYTES = 128 << 10;
+
+    /** The growth of the daemon's memory between two samples that shows an overload. */
+    private static final long OVERLOAD_BYTES = 4 << 20;
+
+    private static final long MIN_PACKETS_PER_SECOND = 1_000;
+    private static final int PIDFD_OPEN = 434;
+    private static final int PIDFD_GETFD = 438;
+
+    private final CommandRunner commands;
+    private @Nullable ProcessHandle daemon;
+    private long initialBytes;
+    private int connections;
+    private long bytes;
+    private long sampledBytes;
+    private long sampledPackets;
+    private long sampledAt;
+
+    CharonQueueLimiter(CommandRunner commands) {
+        this.commands = commands;
+    }
+
+    /**
+     * Records the total packet count of the daemon's SAs, and limits senders if it falls behind.
+     */
+    synchronized void recordPacketCount(long packets, long millis) throws IOException {
+        if (millis - sampledAt < 500) {
+            return;
+        }
+        long perSecond = 1_000 * (packets - sampledPackets) / (millis - sampledAt);
+        boolean overloaded =
+                bytes - sampledBytes > OVERLOAD_BYTES && perSecond >= MIN_PACKETS_PER_SECOND;
+        sampledBytes = bytes;
+        sampledPackets = packets;
+        sampledAt = millis;
+        if (overloaded) {
+            long limit = Math.max(MIN_PACKETS_PER_SECOND, perSecond / 2);
+            LOG.warn(
+                    "the IKE daemon is overloaded; limiting each UDP sender to {} packets per second",
+                    limit);
+            commands.run(script(limit), "nft", "-f", "-");
+        }
+    }
+
+    /** Also limits the bytes, because one packet with segmentation offload has many datagrams. */
+    private static String script(long perSecond) {
+        var limits = new StringBuilder();
+        for (var rate :
+                List.of(perSecond + "/second burst 200 packets", perSecond + " kbytes/second")) {
+            for (var family : List.of("ip", "ip6")) {
+                limits.append(
+                        "meter m%d { %s saddr timeout 1m limit rate over %s } update @limited { meta l4proto } drop\n"
+                                .formatted(limits.length(), family, rate));
+            }
+        }
+        return """
+        add table %1$s
+        delete table %1$s
+        table %1$s {
+        set limited { type inet_proto; flags dynamic, timeout; timeout 1m; elements = { udp }; }
+        chain senders {
+        %2$s}
+        chain forward {
+        type filter hook forward priority 10; oifname "ipsec*" meta l4proto @limited goto senders
+        }
+        }
+        """
+                .formatted(TABLE, limits);
+    }
+
+    /** Records a number of loaded connections. Their memory stays resident after their removal. */
+    synchronized void recordConnections(int count) {
+        connections = Math.max(connections, count);
+    }
+
+    /**
+     * Enlarges the send buffers of a new daemon, and returns the daemon if it uses too much memory.
+     *
+     * @param running supplies the daemon if it has started and uses userspace ESP
+     */
+    synchronized @Nullable ProcessHandle check(Supplier<@Nullable ProcessHandle> running) {
+        var known = daemon != null && daemon.isAlive() ? daemon : null;
+        var current = known == null ? running.get() : known;
+        if (current == null) {
+            return null;
+        }
+        try {
+            var process = new ProcessInspector(current.pid());
+            bytes = process.residentBytes();
+            if (known == null) {
+                enlargeSendBuffers(current.pid(), process);
+                initialBytes = bytes;
+                sampledBytes = bytes;
+                daemon = current;
+            }
+            return bytes - initialBytes > MAX_QUEUE_BYTES + connections * CONNECTION_BYTES
+                    ? current
+                    : null;
+        } catch (IOException exited) {
+            return null;
+        }
+    }
+
+    private static void enlargeSendBuffers(long pid, ProcessInspector process) throws IOException {
+        var sockets = process.udpDescriptors();
+        int pidfd = Libc.call("syscall", PIDFD_OPEN, pid, 0);
+        boolean enlarged = true;
+        for (int number : sockets) {
+            int socket = Libc.call("syscall", PIDFD_GETFD, pidfd, number, 0);
+            enlarged &=
+                    Libc.setOption(socket, Libc.SOL_SOCKET, Libc.SO_SNDBUFFORCE, SEND_BUFFER_BYTES);
+            Libc.close(socket);
+        }
+        Libc.close(pidfd);
+        if (!enlarged) {
+            LOG.warn(
+                    "failed to enlarge the send buffers of the IKE daemon, so a busy pod can delay all traffic on a slow uplink; this needs Linux 5.6 and CAP_SYS_PTRACE");
+        }
+    }
+}
