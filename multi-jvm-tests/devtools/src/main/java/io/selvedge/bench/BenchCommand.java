@@ -16,6 +16,7 @@ import picocli.CommandLine.Command;
             RebootBenchCommand.class,
             ProbeBenchCommand.class,
             FailoverBenchCommand.class,
+            WeakLinksBenchCommand.class,
             ClusterSetBenchCommand.class,
             ExportLatencyBenchCommand.class,
             EndpointChangeBenchCommand.class,

@@ -8,6 +8,7 @@ import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.LabSession;
 import io.selvedge.lab.NetworkPartition;
+import io.selvedge.lab.Pinger;
 import io.selvedge.lab.ProgressPrinter;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,7 +21,8 @@ import java.util.stream.Stream;
 
 /**
  * Measures the traffic that a demo edge sends through idle tunnels. It then repeatedly cuts the
- * path to a peer while there is no pod traffic, and measures how soon the failure is detected.
+ * path to a peer while a pod talks only to the cloud, and measures how soon the failure is
+ * detected.
  */
 record ProbeBenchmark(Path manifests, int times, ProgressPrinter progress) implements Benchmark {
     private static final String EDGE = "edge4";
@@ -47,7 +49,13 @@ record ProbeBenchmark(Path manifests, int times, ProgressPrinter progress) imple
         try {
             build.lab("up", "-f", manifests.toString());
             var lab = LabSession.of(GitCheckout.LAB, progress).open();
-            return Stream.concat(bytes(lab).stream(), measureDetection(lab).stream()).toList();
+            var idle = bytes(lab);
+            try (var _ =
+                    Pinger.start(
+                            "cloud", lab.netns(EDGE + "-a"), null, lab.podAddress("cloud1-a"))) {
+                Await.sleep(COOL_DOWN);
+                return Stream.concat(idle.stream(), measureDetection(lab).stream()).toList();
+            }
         } finally {
             build.removeLab();
         }

@@ -50,6 +50,7 @@ final class Demo {
             steps.add(new NewCommunityStep());
         }
         restarts.forEach(node -> steps.add(new NodeRestartStep(node)));
+        steps.add(new PoorLinkStep());
         steps.add(new ClearTextStep());
         return steps;
     }
