@@ -10,6 +10,7 @@ import io.selvedge.model.Role;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.liveness.ProbeLog;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
@@ -49,6 +50,11 @@ class FallbackPathsTest {
     @Test
     void deletesUnresponsiveTunnelToUseEdgeRelay() {
         assertThat(deletedPeers(simulate(List.of(2, 3), List.of(2, 3)))).isEmpty();
+        long stallEnd = now + PathQuality.STALL_MILLIS;
+        while (now <= stallEnd && deletedPeers(simulate(List.of(2, 3), List.of(3))).isEmpty()) {
+            // The peer may only be stalled.
+        }
+        assertThat(now).as("the time of the deletion").isGreaterThan(stallEnd);
         assertThat(deletedPeers(simulate(List.of(2, 3), List.of(3)))).containsOnly(peer(2).name());
 
         assertThat(simulate(List.of(3), List.of(3)))

@@ -140,6 +140,7 @@ class WeakLinksIT {
     @Test
     @Order(5)
     void limitsUdpSenderThatExceedsCpu() throws IOException {
+        example.shape("none");
         awaitSettled();
         var flood =
                 "UDP-SENDTO:%s:9999,setsockopt-int=17:103:1300"
