@@ -82,6 +82,14 @@ dns:
   # if those queries must reach CoreDNS.
   redirectKubeDNS: true
 
+# The CNI directories of a container runtime that does not report them, such as CRI-O. Each node
+# asks containerd for its directories, so it needs neither value.
+cni:
+  # "" uses /etc/cni/net.d.
+  confDir: ""
+  # "" uses /opt/cni/bin.
+  binDir: ""
+
 networkPolicy:
   # Whether nodes enforce NetworkPolicy and ClusterNetworkPolicy objects on the pods that Selvedge
   # attaches. Changes apply without a restart.

@@ -82,3 +82,26 @@ tests:
         summary: The connectors are rejecting records from cluster suzhou
         description: The cluster exceeds its admission, quota or rate limit, or sends invalid data. The metric selvedge_cluster_rejected_total shows the reason.
   - { alertname: SelvedgeClusterRecordsRejected, eval_time: 68m }
+- interval: 1m
+  input_series:
+  - { series: 'selvedge_conntrack_entries{instance="edge1"}', values: 100x9 950x9 100x20 }
+  - { series: 'selvedge_conntrack_entries_limit{instance="edge1"}', values: 1000x40 }
+  - { series: 'selvedge_pod_addresses{instance="edge1",state="used"}', values: 100x9 240x30 }
+  - { series: 'selvedge_pod_addresses{instance="edge1",state="free"}', values: 152x9 12x30 }
+  alert_rule_test:
+  - { alertname: SelvedgeConntrackTableFull, eval_time: 9m }
+  - alertname: SelvedgeConntrackTableFull
+    eval_time: 13m
+    exp_alerts:
+    - exp_labels: { severity: critical, instance: edge1 }
+      exp_annotations:
+        summary: The connection tracking table of edge1 is full or nearly full
+        description: A full table drops new connections. Find their source with 'conntrack -L', or increase net.netfilter.nf_conntrack_max.
+  - { alertname: SelvedgePodAddressesLow, eval_time: 20m }
+  - alertname: SelvedgePodAddressesLow
+    eval_time: 26m
+    exp_alerts:
+    - exp_labels: { severity: warning, instance: edge1 }
+      exp_annotations:
+        summary: edge1 is running out of pod addresses
+        description: Move pods to other nodes, or give the node a larger pod CIDR.

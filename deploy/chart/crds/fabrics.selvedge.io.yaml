@@ -217,6 +217,8 @@ spec:
                     pattern: '^\S+$'
                     description: The strongSwan image. Defaults to selvedge-strongswan in the same registry as the selvedge-edge image. Required if that image has a digest.
                   imagePullSecrets: { type: array, maxItems: 8, items: { type: string, maxLength: 253 } }
+                  cniConfDir: { type: string, maxLength: 256, pattern: '^/\S+$', description: The hosts' directory of CNI configurations. Defaults to /etc/cni/net.d. }
+                  cniBinDir: { type: string, maxLength: 256, pattern: '^/\S+$', description: The hosts' directory of CNI plugins. Defaults to /opt/cni/bin. }
                   arguments:
                     type: object
                     maxProperties: 40

@@ -34,6 +34,20 @@ groups:
     annotations:
       summary: "All tunnels of {{ $labels.instance }} are down"
       description: Check the node's uplink and that UDP ports 500 and 4500 are open. Run 'selvedge doctor' on the node for details.
+  - alert: SelvedgeConntrackTableFull
+    expr: selvedge_conntrack_entries / (selvedge_conntrack_entries_limit > 0) >= 0.9
+    for: 2m
+    labels: { severity: critical }
+    annotations:
+      summary: "The connection tracking table of {{ $labels.instance }} is full or nearly full"
+      description: A full table drops new connections. Find their source with 'conntrack -L', or increase net.netfilter.nf_conntrack_max.
+  - alert: SelvedgePodAddressesLow
+    expr: 9 * selvedge_pod_addresses{state="free"} <= ignoring(state) selvedge_pod_addresses{state="used"}
+    for: 15m
+    labels: { severity: warning }
+    annotations:
+      summary: "{{ $labels.instance }} is running out of pod addresses"
+      description: Move pods to other nodes, or give the node a larger pod CIDR.
   - alert: SelvedgeCloudUnreachable
     expr: selvedge_cloud_reachable == 0
     for: 30m

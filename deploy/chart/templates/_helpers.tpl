@@ -24,6 +24,10 @@
 {{- range .Values.image.pullSecrets }}
 {{- $_ := set $pod "imagePullSecrets" (append ($pod.imagePullSecrets | default list) (dict "name" .)) }}
 {{- end }}
+{{- $cni := .Values.cni | default dict }}
+{{- range $volume := $pod.volumes }}{{ with get (dict "conflists" $cni.confDir "plugins" $cni.binDir) $volume.name }}
+{{- $_ := set $volume.hostPath "path" . }}
+{{- end }}{{ end }}
 {{- toYaml $set }}
 {{- end }}
 

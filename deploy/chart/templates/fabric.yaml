@@ -54,6 +54,9 @@ spec:
     {{- if .Values.monitoring.podMonitor }}
     metrics: true
     {{- end }}
+    {{- with .Values.cni }}{{ range $field, $path := dict "cniConfDir" .confDir "cniBinDir" .binDir }}{{ with $path }}
+    {{ $field }}: {{ quote . }}
+    {{- end }}{{ end }}{{ end }}
     {{- with .Values.image.pullSecrets }}
     imagePullSecrets: {{ toJson . }}
     {{- end }}

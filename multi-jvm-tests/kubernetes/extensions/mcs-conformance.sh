@@ -19,7 +19,7 @@ END
 run_node() {
   ctr -n k8s.io images import "$lab/test-images.tar"
   if [ "$node" = cloud1 ]; then
-    cp /usr/lib/cni/{bridge,host-local,loopback} /opt/cni/bin # for the lab's emulation of Flannel
+    cp /run/debian-plugins/{bridge,host-local,loopback} "$plugins" # for the lab's emulation of Flannel
     sed -i 's/^clusterDNS: .*/clusterDNS: [10.96.0.10]/' /run/kubelet.yaml
     # The conntrack flags keep kube-proxy from changing settings of the whole host.
     supervise kube-proxy "${kubelet%/*}/kube-proxy" --kubeconfig="$lab/kubernetes/admin.kubeconfig" --hostname-override="$node" \

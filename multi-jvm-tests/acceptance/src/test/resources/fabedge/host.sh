@@ -1,6 +1,6 @@
 # Creates the host configuration that the FabEdge agent would create on edge3.
 set -e
-cp /usr/lib/cni/{bridge,host-local,loopback,portmap,bandwidth} /opt/cni/bin
+cp /run/debian-plugins/{bridge,host-local,loopback,portmap,bandwidth} /usr/lib/cni
 cat >/etc/cni/net.d/fabedge.conflist <<END
 {"cniVersion": "0.3.1", "name": "fabedge", "plugins": [
   {"type": "bridge", "bridge": "br-fabedge", "isDefaultGateway": true, "forceAddress": true, "hairpinMode": true, "mtu": 1400,

@@ -19,6 +19,7 @@ import akka.pattern.Patterns;
 import com.typesafe.config.Config;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.IpAddress;
+import io.selvedge.socket.LoggingScheduler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -26,7 +27,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -100,7 +100,7 @@ public final class AkkaClusterManager implements AutoCloseable {
      */
     @SuppressWarnings("ThreadPriorityCheck") // affects only the CPU share, not correctness
     private final ScheduledExecutorService thread =
-            Executors.newSingleThreadScheduledExecutor(
+            new LoggingScheduler(
                     Thread.ofPlatform()
                             .daemon()
                             .priority(Thread.MIN_PRIORITY)
@@ -390,17 +390,20 @@ public final class AkkaClusterManager implements AutoCloseable {
         if (wasIdle) {
             lastHealthyNanos = System.nanoTime(); // A split may have begun only just now.
         }
-        if (current != null) {
-            if (!fastGossip) {
-                accelerateGossip();
+        try {
+            if (current != null) {
+                if (!fastGossip) {
+                    accelerateGossip();
+                }
+                if (settings.isCloud()) {
+                    pollAsCloudNode(current);
+                } else {
+                    pollAsEdge(current);
+                }
             }
-            if (settings.isCloud()) {
-                pollAsCloudNode(current);
-            } else {
-                pollAsEdge(current);
-            }
+        } finally {
+            schedulePoll();
         }
-        schedulePoll();
     }
 
     private void schedulePoll() {

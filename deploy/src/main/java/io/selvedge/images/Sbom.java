@@ -21,7 +21,8 @@ import java.util.regex.Pattern;
 
 /**
  * Writes the software bill of materials (SBOM) of a released file in CycloneDX 1.6 format. The SBOM
- * lists the Debian packages, jars, Java runtime or images that the file contains or deploys.
+ * lists the Debian packages, Go modules, jars, Java runtime or images that the file contains or
+ * deploys.
  */
 final class Sbom {
     private static final Pattern ARTIFACT =
@@ -104,6 +105,14 @@ final class Sbom {
                         var component =
                                 directory.endsWith("status.d") ? ofPackage(each) : ofJar(each);
                         components.put(component.purl(), component);
+                    } else if (each.endsWith("go-modules")) {
+                        for (var module : Files.readAllLines(each)) {
+                            var parts = module.split("@", 2);
+                            components.put(
+                                    module,
+                                    new Component(
+                                            "library", parts[0], parts[1], "pkg:golang/" + module));
+                        }
                     }
                 }
             }

@@ -33,6 +33,10 @@ final class FabricEventMapper {
                     summarize(
                             "%s %s seen for the first time"
                                     .formatted(PersistenceIds.kind(entity.kind()), entity.id()));
+            case FabricEvent.Pruned(var entities) ->
+                    summarize(
+                            "%d removed Services dropped from the directory"
+                                    .formatted(entities.size()));
             case FabricEvent.AddressGiven(var uid, var address) ->
                     summarize("node %s was allocated fabric address %s".formatted(uid, address));
             case FabricEvent.PodsGiven(var uid, var cidr) ->

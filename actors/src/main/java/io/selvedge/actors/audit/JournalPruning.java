@@ -56,8 +56,13 @@ public final class JournalPruning implements ClusterComponent {
                         .scheduleOnce(
                                 delay,
                                 () -> {
-                                    prune(system);
-                                    schedule(system, problems.isEmpty() ? INTERVAL : SHORT_DELAY);
+                                    try {
+                                        prune(system);
+                                    } finally {
+                                        schedule(
+                                                system,
+                                                problems.isEmpty() ? INTERVAL : SHORT_DELAY);
+                                    }
                                 },
                                 system.dispatchers().lookup(DispatcherSelector.blocking()));
     }

@@ -6,6 +6,7 @@ import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.node.NodeEntity;
@@ -15,8 +16,10 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeSet;
 
 /**
  * Remembers the desired state that each entity has acknowledged, so that only changes are sent to
@@ -24,6 +27,7 @@ import java.util.SortedSet;
  */
 public final class AckedCommandCache {
     private final Map<EntityId, Object> desired = new HashMap<>();
+    private final NavigableSet<EntityId> removedServices = new TreeSet<>();
     private IntentVersion version = IntentVersion.NONE;
     private RoutedState routed = RoutedState.NONE;
 
@@ -69,6 +73,7 @@ public final class AckedCommandCache {
 
     public void clear() {
         desired.clear();
+        removedServices.clear();
         notJoined.clear();
         routed = RoutedState.NONE;
     }
@@ -100,6 +105,7 @@ public final class AckedCommandCache {
         boolean changed = !desired(command).equals(desired.get(to));
         if (changed) {
             desired.remove(to);
+            removedServices.remove(to);
             notJoined.remove(to);
         }
         return changed;
@@ -120,6 +126,21 @@ public final class AckedCommandCache {
             notJoined.put(envelope.to(), problems.getFirst());
         }
         desired.put(envelope.to(), desired(envelope.command()));
+        if (envelope.command() instanceof ResourceCommand.Remove
+                && envelope.to().kind() == EntityKind.SERVICE) {
+            removedServices.add(envelope.to());
+        }
+    }
+
+    /**
+     * Returns and forgets the Services that have acknowledged their removal, if there are enough.
+     */
+    public List<EntityId> takeRemovedServices(int least) {
+        var taken =
+                removedServices.size() < least ? List.<EntityId>of() : List.copyOf(removedServices);
+        taken.forEach(removedServices::remove);
+        taken.forEach(desired::remove);
+        return taken;
     }
 
     /** Returns the problems of the commands that are not sent again. */

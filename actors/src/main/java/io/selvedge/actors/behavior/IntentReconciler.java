@@ -54,6 +54,11 @@ public final class IntentReconciler {
 
     private static final int MAX_PASSES = 10;
 
+    /**
+     * The number of removed Services that are pruned together, because the directory is read again.
+     */
+    private static final int PRUNE_BATCH = 32;
+
     private final EntityClient entities;
     private final EntityId cluster;
     private final RandomGenerator random;
@@ -155,6 +160,22 @@ public final class IntentReconciler {
         } while ((eventCount > 0 || !directory(router).sameVersionAs(before))
                 && ++passes < MAX_PASSES);
         problems.addAll(acked.problems());
+        // Only a pass without events has routed the whole intent at the version of that directory.
+        if (eventCount == 0 && router.isCurrentIn(before)) {
+            var removed = acked.takeRemovedServices(PRUNE_BATCH);
+            for (var part :
+                    MessageChunks.of(
+                            removed,
+                            each -> MessageChunks.size(each.id()),
+                            MessageChunks.MAX_BYTES)) {
+                await(
+                        entities.send(
+                                new CommandEnvelope(
+                                        cluster,
+                                        new FabricCommand.Prune(
+                                                before.mandate(), new TreeSet<>(part)))));
+            }
+        }
         return problems;
     }
 

@@ -73,6 +73,18 @@ public sealed interface FabricCommand extends EntityCommand {
     }
 
     /**
+     * Drops removed Services from the directory.
+     *
+     * @param version the intent that no longer declares them; the command is ignored if it is
+     *     outdated
+     */
+    record Prune(IntentVersion version, SortedSet<EntityId> entities) implements FabricCommand {
+        public Prune {
+            entities = Collections.unmodifiableSortedSet(new TreeSet<>(entities));
+        }
+    }
+
+    /**
      * Requests a fabric address and pod CIDRs for a node, and reserves its keys. The Fabric entity
      * also answers a repeated request, but ignores a superseded request.
      *

@@ -14,6 +14,7 @@ import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityDecision;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.EntityQuery;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.fabric.FabricEvent.AddressGiven;
@@ -74,6 +75,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
                                     ("cannot allocate addresses for uid %s: the fabric has"
                                                     + " not been created yet")
                                             .formatted(allocate.uid()));
+            case FabricCommand.Prune prune -> prune(state, prune);
             case Found recovered -> recoverRecords(state, recovered);
             case FallBehind stale -> recoverEntity(state, stale);
         };
@@ -136,6 +138,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
                     state.with(name, new Member(uid, true, revision));
             case NodeDismissed(var name) -> withNodeRemoved(state, name);
             case Named(var entity) -> state.with(entity);
+            case FabricEvent.Pruned(var entities) -> state.without(entities);
             case AddressGiven(var uid, var address) ->
                     state.with(allocations.withAddress(uid, address));
             case PodsGiven(var uid, var pods) ->
@@ -200,6 +203,24 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
         } else if (founded.published().lacks(record)) {
             builder.emit(new Recovered(record));
         }
+    }
+
+    private EntityDecision<FabricEvent> prune(FabricState state, FabricCommand.Prune command) {
+        var builder = new DecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
+        if (state instanceof Founded founded
+                && command.version()
+                        .equals(
+                                new IntentVersion(
+                                        founded.published().epoch(), founded.revision()))) {
+            var listed =
+                    command.entities().stream()
+                            .filter(each -> founded.named().containsKey(each.toString()))
+                            .toList();
+            if (!listed.isEmpty()) {
+                builder.emit(new FabricEvent.Pruned(listed));
+            }
+        }
+        return builder.build();
     }
 
     private EntityDecision<FabricEvent> recoverEntity(FabricState state, FallBehind command) {

@@ -13,6 +13,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.Collections;
+import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -28,6 +29,7 @@ import java.util.TreeSet;
     @JsonSubTypes.Type(name = "node-admitted", value = FabricEvent.NodeAdmitted.class),
     @JsonSubTypes.Type(name = "node-dismissed", value = FabricEvent.NodeDismissed.class),
     @JsonSubTypes.Type(name = "named", value = FabricEvent.Named.class),
+    @JsonSubTypes.Type(name = "pruned", value = FabricEvent.Pruned.class),
     @JsonSubTypes.Type(name = "address-given", value = FabricEvent.AddressGiven.class),
     @JsonSubTypes.Type(name = "pods-given", value = FabricEvent.PodsGiven.class),
     @JsonSubTypes.Type(name = "pods-claimed", value = FabricEvent.PodsClaimed.class),
@@ -68,6 +70,9 @@ public sealed interface FabricEvent {
 
     /** A Community or service was seen for the first time and added to the directory. */
     record Named(EntityId entity) implements FabricEvent {}
+
+    /** Removed Services were dropped from the directory. Their entities retain their state. */
+    record Pruned(List<EntityId> entities) implements FabricEvent {}
 
     /**
      * A fabric address was allocated to a node. The address is never reassigned to another node.

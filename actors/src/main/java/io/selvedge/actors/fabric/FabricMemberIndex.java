@@ -33,7 +33,8 @@ import java.util.stream.Stream;
  * @param digest the digest of the current intent; empty while an intent is only partly applied
  * @param size the total number of nodes, Communities and services on all pages
  * @param members all nodes by name, including removed nodes
- * @param named all Communities and services that were ever declared, keyed by {@code kind name}
+ * @param named the Communities and services that were declared and not pruned, keyed by {@code kind
+ *     name}
  */
 public record FabricMemberIndex(
         String cluster,

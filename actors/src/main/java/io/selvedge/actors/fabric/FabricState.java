@@ -9,6 +9,7 @@ import io.selvedge.actors.allocation.AllocationTable;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.publication.PublicationState;
 import io.selvedge.model.Intent.FabricIntent;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
@@ -35,7 +36,8 @@ public sealed interface FabricState {
      * @param digest the digest of the current intent; empty while an intent is only partly applied
      * @param intent the current fabric settings, or null until the first settings are journaled
      * @param members all nodes by name, including removed nodes
-     * @param named all Communities and services that were ever declared, keyed by {@code kind name}
+     * @param named the Communities and services that were declared and not pruned, keyed by {@code
+     *     kind name}
      * @param holdings the addresses, pod CIDRs and keys that are allocated to nodes
      */
     record Founded(
@@ -73,6 +75,12 @@ public sealed interface FabricState {
             var more = named.plus(entity.toString(), entity);
             return new Founded(
                     cluster, revision, digest, intent, members, more, holdings, published);
+        }
+
+        Founded without(List<EntityId> entities) {
+            var rest = named.minusAll(entities.stream().map(EntityId::toString).toList());
+            return new Founded(
+                    cluster, revision, digest, intent, members, rest, holdings, published);
         }
 
         Founded with(AllocationTable changed) {

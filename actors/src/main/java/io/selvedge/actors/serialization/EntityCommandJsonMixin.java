@@ -21,6 +21,7 @@ import io.selvedge.actors.resource.ResourceCommand;
     @JsonSubTypes.Type(name = "cluster.intend-changes", value = FabricCommand.Intend.class),
     @JsonSubTypes.Type(name = "cluster.allocate", value = FabricCommand.Allocate.class),
     @JsonSubTypes.Type(name = "cluster.found", value = FabricCommand.Found.class),
+    @JsonSubTypes.Type(name = "cluster.prune", value = FabricCommand.Prune.class),
     @JsonSubTypes.Type(name = "cluster.fall-behind", value = FabricCommand.FallBehind.class),
     @JsonSubTypes.Type(name = "node.declare", value = NodeCommand.Declare.class),
     @JsonSubTypes.Type(name = "node.remove", value = NodeCommand.Remove.class),

@@ -122,6 +122,9 @@ public final class NodeCore {
             case NodeInput.ViewUpdated(var view) -> updateView(view);
             case NodeInput.ServicesUpdated(var now) -> {
                 services = now;
+                if (hasPolicies()) {
+                    updatePolicies();
+                }
                 updateServices();
             }
             case NodeInput.PoliciesUpdated(var now) -> {
@@ -239,9 +242,16 @@ public final class NodeCore {
         if (desired != null && !desired.cni().isEmpty() && (plan == null || plan.cni().isEmpty())) {
             plan = desired;
         }
-        if (policies != null && view != null && plan != null) {
-            effects.add(new NodeEffect.UpdatePolicies(policies, view, plan));
+        // The rules of a policy depend on the Services that have endpoints in a host network.
+        var used = hasPolicies() ? services : TrustedServices.NONE;
+        if (policies != null && view != null && plan != null && used != null) {
+            effects.add(new NodeEffect.UpdatePolicies(policies, view, plan, used));
         }
+    }
+
+    private boolean hasPolicies() {
+        var snapshot = policies == null ? null : policies.snapshot();
+        return snapshot != null && !snapshot.policies().isEmpty();
     }
 
     private void replan() {

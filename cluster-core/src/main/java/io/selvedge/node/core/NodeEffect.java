@@ -92,7 +92,8 @@ public sealed interface NodeEffect {
      *
      * @param plan the plan that is applied to the host, or the first plan with a pod network
      */
-    record UpdatePolicies(TrustedPolicies policies, View view, Plan plan) implements NodeEffect {}
+    record UpdatePolicies(TrustedPolicies policies, View view, Plan plan, TrustedServices services)
+            implements NodeEffect {}
 
     /** Publishes a record about the local node through gossip. */
     record PublishLocalRecord(Payload payload) implements NodeEffect {}

@@ -62,6 +62,9 @@ public final class ClusterPathSelector {
     /** The state for each remote connector, by control address. */
     private Map<IpAddress, Link> links = Map.of();
 
+    /** The path MTU of the tunnels that have one, by control address. */
+    private final Map<IpAddress, Integer> mtus = new HashMap<>();
+
     private @Nullable ClusterRoutes report;
 
     /** The state of the tunnel and of the relayed path to one remote connector. */
@@ -89,6 +92,16 @@ public final class ClusterPathSelector {
             long now,
             long epochSeconds) {
         return new Step(plan, observed, unresponsive, now, epochSeconds).decide(active);
+    }
+
+    /**
+     * Sets the path MTU to a remote connector, in bytes, or removes the limit if it is 0. Larger
+     * packets of the overlay are fragmented before they are encrypted.
+     */
+    public void setPathMtu(IpAddress address, int mtu) {
+        if (links.containsKey(address)) {
+            mtus.put(address, mtu);
+        }
     }
 
     /** Records a probe result, and returns whether the next step should run immediately. */
@@ -190,7 +203,8 @@ public final class ClusterPathSelector {
                                 new IpResource.PathRoute(
                                         tunnel.address().asCidr(),
                                         HostNetworkSettings.RELAY_DEVICE,
-                                        controlAddress()),
+                                        controlAddress(),
+                                        mtus.getOrDefault(tunnel.address(), 0)),
                                 "the tunnel to %s is established".formatted(tunnel.id()));
                     }
                     if (link.direct().isHealthy()) {
@@ -199,6 +213,7 @@ public final class ClusterPathSelector {
                 }
             }
             links = next;
+            mtus.keySet().retainAll(next.keySet());
         }
 
         private Link newLink(RemoteCluster cluster, Tunnel tunnel, boolean hasSa) {

@@ -308,7 +308,10 @@ public final class PathSelector {
         int mtu = pathMtus.getOrDefault(peer.address(), 0);
         return mtu == 0
                 ? peer.routes()
-                : peer.routes().stream().map(route -> route.withMtu(mtu)).toList();
+                : peer.routes().stream()
+                        .map(route ->
+                                route.mtu() == 0 || mtu < route.mtu() ? route.withMtu(mtu) : route)
+                        .toList();
     }
 
     /** Returns whether the route is installed, with any MTU. */

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * tier's chain jumps to the chains of its policies and is named after its content, so pods with the
  * same policies share it. It ends with a verdict and never returns. A packet passes at most nine
  * nested chains: a tier, a policy and a port list, for each of two passes through the Admin tier
- * and for the tier that follows.
+ * and for the tier that follows. {@link #prepend} adds a tenth.
  */
 final class PolicyChains {
     private static final Verdict ACCEPT = new Verdict.Accept();
@@ -107,6 +107,13 @@ final class PolicyChains {
         return verdict.equals(ACCEPT)
                 ? null
                 : sharedChain(direction, List.of(new ChainRule(List.of(), verdict)));
+    }
+
+    /** Returns a chain that applies some egress rules, and then continues in another chain. */
+    String prepend(List<ChainRule> rules, String chain) {
+        var all = new ArrayList<>(rules);
+        all.add(new ChainRule(List.of(), new Verdict.Goto(chain)));
+        return rules.isEmpty() ? chain : sharedChain(Direction.EGRESS, all);
     }
 
     /** Rebuilds the existing chains of a NetworkPolicy whose rules changed. */
@@ -383,7 +390,7 @@ final class PolicyChains {
                     case Match.Address address -> reference(address.set(), sign);
                     case Match.CidrSet cidrs -> reference(cidrs.set(), sign);
                     case Match.PortSet ports -> reference(ports.set(), sign);
-                    case Match.Cidrs _, Match.PortRange _ -> {}
+                    case Match.Cidrs _, Match.PortRange _, Match.Translated _ -> {}
                 }
             }
             switch (rule.verdict()) {

@@ -4,6 +4,7 @@ package io.selvedge.plan.policy;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.NetworkPolicy.Tier;
 import io.selvedge.model.PodSelector;
 import io.selvedge.plan.policy.PolicyResource.AddressElement;
@@ -56,6 +57,7 @@ public final class PolicyCompiler {
     private PodMatcher matcher = new PodMatcher(Map.of(), false);
     private PodResolver.Networks networks = PodResolver.Networks.NONE;
     private Map<IpAddress, PodResolver.LocalPod> localPods = Map.of();
+    private AddressSubstitutions substitutions = AddressSubstitutions.NONE;
     private boolean hasSnapshot;
 
     /**
@@ -77,6 +79,10 @@ public final class PolicyCompiler {
         updatePods(previousPods, stale);
         if (snapshot != null) {
             updateNamespaces(new PodMatcher(snapshot.namespaces(), snapshot.listsAllPods()), stale);
+        }
+        if (!substitutions.equals(inputs.substitutions())) {
+            substitutions = inputs.substitutions();
+            stale.addAll(localPods.keySet());
         }
         var reselecting = updatePolicies(snapshot == null ? Map.of() : snapshot.policies());
         if (hasSnapshot != (snapshot != null)) {
@@ -218,8 +224,12 @@ public final class PolicyCompiler {
     }
 
     /** Returns whether a change to a NetworkPolicy affects only the policy's own chains. */
-    private static boolean differOnlyInRules(NetworkPolicy before, NetworkPolicy after) {
-        return before.tier() == Tier.NAMESPACE
+    private boolean differOnlyInRules(NetworkPolicy before, NetworkPolicy after) {
+        return (substitutions.equals(AddressSubstitutions.NONE)
+                        || Objects.equals(
+                                before.rules().get(Direction.EGRESS),
+                                after.rules().get(Direction.EGRESS)))
+                && before.tier() == Tier.NAMESPACE
                 && after.tier() == Tier.NAMESPACE
                 && before.subject().equals(after.subject())
                 && before.rules().keySet().equals(after.rules().keySet())
@@ -265,7 +275,8 @@ public final class PolicyCompiler {
             parts.add(Boolean.toString(each.certain()));
         }
         return built.computeIfAbsent(
-                PolicySet.uniqueName("class", parts), id -> new PodClass(id, build(selections)));
+                PolicySet.uniqueName("class", parts),
+                id -> new PodClass(id, build(pod, selections)));
     }
 
     /** Replaces the open port and the chains of an address. A null class removes them. */
@@ -300,7 +311,7 @@ public final class PolicyCompiler {
         return selections;
     }
 
-    private Map<Hook, String> build(List<PolicyChains.Selection> selections) {
+    private Map<Hook, String> build(PolicyPod pod, List<PolicyChains.Selection> selections) {
         var byHook = new EnumMap<Hook, String>(Hook.class);
         for (var hook : Hook.values()) {
             var chain = chains.build(selections, hook);
@@ -308,6 +319,12 @@ public final class PolicyCompiler {
                 byHook.put(hook, chain);
             }
         }
+        var evaluator =
+                new PolicyEvaluator(
+                        selections.stream().map(PolicyChains.Selection::policy).toList(), matcher);
+        byHook.computeIfPresent(
+                Hook.EGRESS,
+                (_, chain) -> chains.prepend(substitutions.rules(evaluator, pod), chain));
         return byHook;
     }
 

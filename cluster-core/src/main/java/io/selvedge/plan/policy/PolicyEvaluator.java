@@ -27,7 +27,7 @@ public final class PolicyEvaluator {
     private final List<NetworkPolicy> policies;
     private final PodMatcher matcher;
 
-    private PolicyEvaluator(Collection<NetworkPolicy> policies, PodMatcher matcher) {
+    PolicyEvaluator(Collection<NetworkPolicy> policies, PodMatcher matcher) {
         this.policies = policies.stream().sorted(NetworkPolicy.ORDER).toList();
         this.matcher = matcher;
     }

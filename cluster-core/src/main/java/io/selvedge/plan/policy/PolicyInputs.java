@@ -28,10 +28,21 @@ public record PolicyInputs(
         Map<Subject, NodeCidrs> nodes,
         TrustedPolicies policies,
         List<PodAttachment> attachments,
-        List<RunningPod> runningPods) {
+        List<RunningPod> runningPods,
+        AddressSubstitutions substitutions) {
     public PolicyInputs {
         attachments = List.copyOf(attachments);
         runningPods = List.copyOf(runningPods);
+    }
+
+    /** Creates the inputs of a node that substitutes no addresses. */
+    public PolicyInputs(
+            Subject self,
+            Map<Subject, NodeCidrs> nodes,
+            TrustedPolicies policies,
+            List<PodAttachment> attachments,
+            List<RunningPod> runningPods) {
+        this(self, nodes, policies, attachments, runningPods, AddressSubstitutions.NONE);
     }
 
     /** The pod CIDRs in a node's grant, and whether the node is an edge. */

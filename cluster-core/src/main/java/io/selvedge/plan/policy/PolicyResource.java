@@ -84,6 +84,9 @@ public sealed interface PolicyResource {
         /** Tests whether an address is in one of several CIDRs, which do not overlap. */
         record Cidrs(Side side, List<Cidr> cidrs) implements Match {}
 
+        /** Tests whether this node has translated the destination of the connection. */
+        record Translated() implements Match {}
+
         /** Tests the protocol and the server's port, from first to last inclusive. */
         record PortRange(TransportProtocol protocol, int first, int last) implements Match {}
 

@@ -109,6 +109,13 @@ public final class ImportedServices {
         return sources.values().stream().flatMap(each -> each.services().namesWithPrefix(prefix));
     }
 
+    /** Returns the headless Services that may have an endpoint with the address. */
+    public SortedSet<String> candidatesAt(IpAddress address) {
+        var names = new TreeSet<String>();
+        sources.values().forEach(each -> names.addAll(each.services().candidatesAt(address)));
+        return names;
+    }
+
     /** Returns the number of Services that a partner exports. */
     public long count(String cluster) {
         var source = sources.get(cluster);

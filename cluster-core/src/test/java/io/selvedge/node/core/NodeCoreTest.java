@@ -22,6 +22,7 @@ import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.ObservedEndpoint;
 import io.selvedge.replication.trust.View;
 import io.selvedge.testing.TestKeys;
@@ -85,7 +86,9 @@ class NodeCoreTest {
     @Test
     void updatesPoliciesWhileNoPlanCanBeApplied() {
         var policies = new NodeInput.PoliciesUpdated(TrustedPolicies.NONE);
-        var update = new NodeEffect.UpdatePolicies(TrustedPolicies.NONE, pair, plan(pair));
+        var update =
+                new NodeEffect.UpdatePolicies(
+                        TrustedPolicies.NONE, pair, plan(pair), TrustedServices.NONE);
         assertThat(core.on(policies)).isEmpty();
         assertThat(core.on(new NodeInput.ViewUpdated(pair))).contains(update);
 

@@ -27,12 +27,16 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The DNS server of a node. It runs on its own thread and starts listening with the first call to
  * {@link #serve}. Thread-safe; only {@link #close} blocks.
  */
 public final class DnsServer implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(DnsServer.class);
+
     private final Settings settings;
     private final BiConsumer<DnsServer, Status> watcher;
     private final DnsSockets sockets;
@@ -99,7 +103,10 @@ public final class DnsServer implements AutoCloseable {
         var _ =
                 sockets.loop()
                         .scheduleWithFixedDelay(
-                                this::resync, interval, interval, TimeUnit.MILLISECONDS);
+                                loggingFailures(this::resync),
+                                interval,
+                                interval,
+                                TimeUnit.MILLISECONDS);
     }
 
     /**
@@ -143,7 +150,21 @@ public final class DnsServer implements AutoCloseable {
         var _ =
                 sockets.loop()
                         .scheduleWithFixedDelay(
-                                task, 0, interval.toMillis(), TimeUnit.MILLISECONDS);
+                                loggingFailures(task),
+                                0,
+                                interval.toMillis(),
+                                TimeUnit.MILLISECONDS);
+    }
+
+    /** An executor would silently stop repeating a task that throws. */
+    private static Runnable loggingFailures(Runnable task) {
+        return () -> {
+            try {
+                task.run();
+            } catch (RuntimeException failed) {
+                LOG.error("a periodic task of the DNS server failed, and will run again", failed);
+            }
+        };
     }
 
     public DnsCounters counts() {

@@ -167,7 +167,9 @@ record ClusterDnsZone(ZoneSettings settings, ServiceDirectory directory) {
      * and is outside the cluster's CIDRs; the caller then forwards the query upstream.
      */
     @Nullable DnsZoneAnswer reverse(DnsQuestion question, IpAddress address) {
-        var names = new ArrayList<@Nullable DomainName>();
+        var names =
+                new ArrayList<@Nullable DomainName>(
+                        new ClusterSetDnsZone(directory).namesAt(address));
         for (var service : directory.candidatesAt(address)) {
             if (service.spec().clusterIps().contains(address)) {
                 names.add(name(service, List.of()));

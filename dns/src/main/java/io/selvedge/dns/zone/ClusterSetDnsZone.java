@@ -166,6 +166,26 @@ record ClusterSetDnsZone(ServiceDirectory directory) {
                 : SrvAnswers.ofService(query, ports, name, clusterSetIps(service));
     }
 
+    /** Returns the names of a remote endpoint of headless Services (section 2.4.3). */
+    List<DomainName> namesAt(IpAddress address) {
+        return directory.importsAt(address).stream()
+                .filter(imported -> imported.service().isHeadless())
+                .flatMap(imported ->
+                        imported.dnsEndpoints().stream()
+                                .filter(each ->
+                                        each.isPublished()
+                                                && each.candidate().isRemote()
+                                                && each.candidate().address().equals(address))
+                                .map(each ->
+                                        name(
+                                                imported.service(),
+                                                List.of(
+                                                        ServiceDirectory.hostname(each),
+                                                        clusterOf(each)))))
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
     private static String clusterOf(DnsRankedEndpoint endpoint) {
         return Objects.requireNonNull(endpoint.candidate().exporter()).cluster();
     }

@@ -205,14 +205,28 @@ final class ServiceDirectory {
         return ids.stream().map(this::find).filter(Objects::nonNull).toList();
     }
 
+    /** Returns the Services in {@code clusterset.local} that may have a remote endpoint address. */
+    List<ClusterSetServicePlanner> importsAt(IpAddress address) {
+        var all = facts.exports().isEmpty() ? null : frontendTable();
+        return all == null
+                ? List.of()
+                : all.locality().imports().candidatesAt(address).stream()
+                        .map(all::clusterSet)
+                        .filter(Objects::nonNull)
+                        .toList();
+    }
+
     /**
-     * Returns whether the address is in one of the cluster's pod or service CIDRs. Reverse lookups
-     * for such addresses are not forwarded, because no upstream server knows them.
+     * Returns whether the address is in a pod CIDR of the cluster set, or in a service CIDR.
+     * Reverse lookups for such addresses are not forwarded, because no upstream server knows them.
      */
     boolean isClusterAddress(IpAddress address) {
         var settings = facts.view().settings();
         return settings != null
-                && Stream.of(settings.payload().clusterCidrs(), settings.payload().serviceCidrs())
+                && Stream.of(
+                                settings.payload().clusterCidrs(),
+                                settings.payload().serviceCidrs(),
+                                facts.view().clusterSet().remoteCidrs())
                         .flatMap(Set::stream)
                         .anyMatch(range -> range.contains(address));
     }

@@ -161,7 +161,7 @@ class HelmIT {
                                         "selvedge-strongswan.%s.cdx.json".formatted(architecture))))
                 .contains(
                         "pkg:deb/debian/charon-systemd@",
-                        "pkg:deb/debian/containernetworking-plugins@");
+                        "pkg:golang/github.com/containernetworking/plugins@");
     }
 
     private void checkLeastPrivilege() throws IOException {
@@ -529,6 +529,7 @@ class HelmIT {
                 Stream.of(
                                 "etc",
                                 "opt/cni",
+                                "usr/lib/cni",
                                 "run/selvedge",
                                 "run/netns/selvedge-probe",
                                 "var/lib/selvedge",

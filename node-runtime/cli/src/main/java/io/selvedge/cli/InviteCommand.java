@@ -15,6 +15,7 @@ import io.selvedge.enrollment.JoinListener;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.TokenAdmission;
 import io.selvedge.enrollment.TokenSettings;
+import io.selvedge.join.ClusterToken;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.node.settings.NodeIdentity;
@@ -276,7 +277,7 @@ final class InviteCommand implements Callable<Integer> {
                                     + " to specify where new nodes can reach it")
                             .formatted(self));
         }
-        return hosts.stream().map(host -> host + ":" + port).toList();
+        return hosts.stream().map(host -> ClusterToken.address(host, port)).toList();
     }
 
     /**

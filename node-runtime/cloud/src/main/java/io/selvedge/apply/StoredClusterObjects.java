@@ -10,12 +10,12 @@ import io.selvedge.intent.DeclaredObjects.Snapshot;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.directory.ManifestChange;
+import io.selvedge.intent.manifest.ManifestReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** The Kubernetes objects that the authority last accepted, as the base of a predicted change. */
@@ -29,16 +29,8 @@ record StoredClusterObjects(List<DeclaredObject> objects) {
         }
     }
 
-    /**
-     * Reads the proposed manifests. The file names get a slash, because the assembly of policies
-     * recognizes a Fabric from Kubernetes by the slash in its location.
-     */
     static ManifestChange input(Path path) throws IOException {
-        var files = new TreeMap<String, byte[]>();
-        ManifestInputReader.standalone(path)
-                .files()
-                .forEach((file, content) -> files.put("./" + file, content));
-        return new ManifestChange(files, new TreeSet<>());
+        return new ManifestChange(ManifestInputReader.standalone(path).files(), new TreeSet<>());
     }
 
     /** Returns the objects after those of the given files were added or have replaced them. */
@@ -47,7 +39,9 @@ record StoredClusterObjects(List<DeclaredObject> objects) {
         var added =
                 Snapshot.concat(
                         files.files().keySet().stream()
-                                .map(file -> ManifestText.of(files, file).read())
+                                .map(file ->
+                                        ManifestReader.read(
+                                                file, ManifestText.of(files, file).text(), true))
                                 .toList());
         var keys = new HashSet<String>();
         added.declarations().forEach(each -> keys.add(each.key()));

@@ -15,7 +15,6 @@ import io.selvedge.replication.record.RecordVerifier;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +49,11 @@ public final class JoinRegistrar {
      */
     JoinResponse admit(JoinRequest request) throws IOException {
         invitation(request);
-        enrollment.requireDeclared(enrollment.effectiveIntent(), Set.of(request.node()));
+        if (!enrollment.effectiveIntent().nodes().containsKey(request.node())) {
+            throw new JoinRejectedException(
+                    "node %s is no longer declared; declare it again, and repeat this command"
+                            .formatted(request.node()));
+        }
         var keys = keys(request);
         // ReinstallRecovery marks lost keys as revoked, but does not wait for the publication.
         var authority = enrollment.authority();

@@ -158,7 +158,11 @@ final class ImportInputs {
         if (own == null || own.profile() == null || working.isEmpty()) {
             return null;
         }
-        var shared = own.sharedPodCidrs();
+        var shared =
+                clusterSet.partners().stream()
+                        .flatMap(partner -> own.sharedWith(partner).stream())
+                        .flatMap(community -> own.podCidrs(community).stream())
+                        .toList();
         return working.stream().anyMatch(each -> isWithin(exportedAddress(each), shared))
                 ? null
                 : ("none of its endpoints is a pod in a Community that is shared with another"

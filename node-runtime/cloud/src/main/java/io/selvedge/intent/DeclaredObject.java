@@ -180,7 +180,8 @@ public sealed interface DeclaredObject {
             FabricDns dns,
             String zone,
             String region,
-            boolean enforcesPolicies)
+            boolean enforcesPolicies,
+            boolean fromKubernetes)
             implements DeclaredObject {
         @Override
         public String title() {

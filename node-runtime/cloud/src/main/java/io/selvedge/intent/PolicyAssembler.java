@@ -70,14 +70,8 @@ final class PolicyAssembler {
             return new IntentResult.Rejected(List.copyOf(errors));
         }
         var fabric = Objects.requireNonNull(good.objects().get(EffectiveManifestObjects.FABRIC));
-        var before = last.objects().get(EffectiveManifestObjects.FABRIC);
-        // A declaration that was loaded from disk has the location of its stored copy.
         boolean isKubernetes =
-                (before != null && before.declaration().equals(fabric.declaration())
-                                ? before
-                                : fabric)
-                        .file()
-                        .contains("/");
+                fabric.declaration() instanceof OfFabric declared && declared.fromKubernetes();
         if (!isKubernetes && lacksFabric(read, fabric.file())) {
             retainDeleted(objects, last, fabric.file());
         }

@@ -4,6 +4,7 @@ package io.selvedge.node;
 
 import akka.actor.typed.ActorRef;
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.ip.PodPinger;
 import io.selvedge.driver.ip.StalledConnectionAborter;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.ClusterComponent;
@@ -102,7 +103,7 @@ final class ClusterStarter implements AutoCloseable {
             NodeIdentity identity,
             StatusRegistry statusRegistry,
             BooleanSupplier overloaded,
-            DiagnosticsService.EchoSender pods) {
+            PodPinger pods) {
         this.settings = settings;
         this.identity = identity;
         this.statusRegistry = statusRegistry;
@@ -113,6 +114,7 @@ final class ClusterStarter implements AutoCloseable {
                         statusRegistry,
                         changes,
                         this::queryNode,
+                        pods::send,
                         pods,
                         this::absenceReason,
                         this::problems);

@@ -176,8 +176,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
         var host = new CommandRunner(List.of());
         var pods = new PodPinger(host, new ProbeNamespace(host, settings.probeNamespace()));
         var cluster =
-                new ClusterStarter(
-                        settings, identity, statusRegistry, PRESSURE::isHigh, pods::send);
+                new ClusterStarter(settings, identity, statusRegistry, PRESSURE::isHigh, pods);
         if (!identity.grant()
                 .isConnector()) { // connectors write no tunnel failure logs, which would duplicate
             // those of thousands of edge nodes

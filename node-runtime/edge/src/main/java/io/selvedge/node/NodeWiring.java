@@ -112,6 +112,7 @@ record NodeWiring(
                         settings.cniConfDir(),
                         settings.cniIpamDir(),
                         settings.services().cniBinDir(),
+                        settings.services().cniPluginSource(),
                         () -> PolicyWiring.awaitDecision(statusRegistry));
         var stages = new ArrayList<ReconcileStage<?>>();
         stages.add(ReconcileStage.protective("routes", ip, Plan::ip));
@@ -145,6 +146,7 @@ record NodeWiring(
                         stages,
                         ledger,
                         statusRegistry.faults(),
+                        statusRegistry.warnings(),
                         statusRegistry.heartbeats(),
                         InstantSource.system()),
                 statusRegistry,
@@ -220,6 +222,7 @@ record NodeWiring(
                         listener -> armAlarm(NftAlarm.UNANSWERED, listener),
                         probeRate::startFastMode,
                         Node.PRESSURE::isHigh,
+                        activity::isIdle,
                         hostChecks(host),
                         core.andThen(new PeerRecoveryListener(cluster::reconnect)),
                         statusRegistry));
@@ -236,7 +239,7 @@ record NodeWiring(
                                         Stream.of(Path.of("/opt/cni/bin"), Path.of("/usr/lib/cni")))
                                 .toList(),
                         settings.dataDir().resolve("portmap"),
-                        settings.hostRoot().resolve("run/xtables.lock"));
+                        settings.hostRoot());
         kernel.onRuleDeleted(hostPorts::onRuleDeleted);
         var portConnections = new AtomicLong();
         kernel.onQuotaDepleted(
@@ -254,7 +257,8 @@ record NodeWiring(
                         portConnections::get,
                         hostPorts,
                         identity.signer(),
-                        settings.disabledChecks(),
+                        identity.grant().isEdge(),
+                        settings,
                         statusRegistry));
     }
 

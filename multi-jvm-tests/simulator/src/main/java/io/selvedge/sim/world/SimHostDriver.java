@@ -68,6 +68,7 @@ final class SimHostDriver {
                         stages,
                         ledger,
                         new ActiveFaults(),
+                        new ActiveFaults(),
                         new Heartbeats(node.clock()::monotonicMillis),
                         node.clock());
         var connectorProbeRate = new ProbeRate(node.clock()::monotonicMillis);

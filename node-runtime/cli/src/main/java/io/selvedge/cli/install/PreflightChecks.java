@@ -376,7 +376,7 @@ final class PreflightChecks {
             fail(
                     "cni",
                     "the built-in Flannel of k3s runs on the edges",
-                    "restart the k3s servers with --flannel-backend=none --disable-network-policy --disable-kube-proxy");
+                    "restart the k3s servers with --flannel-backend=none --disable-network-policy --disable-kube-proxy, and then reboot all nodes");
         }
         var builtIn = facts.k3sFlag("flannel-backend");
         var backend =

@@ -555,6 +555,16 @@ final class ValueDetector {
                                 && !facts.k3sFlag("disable-kube-proxy").equals("true"));
         var slice = facts.named("EndpointSlice", "kubernetes");
         var address = slice.at("/endpoints/0/addresses/0").asText();
+        if (!hasProxy && isK3s(framework) && facts.fabric().isMissingNode()) {
+            // An agent's load balancer follows the servers, unlike the address of one endpoint.
+            var port = facts.k3sFlag("https-listen-port");
+            boolean isServer =
+                    ClusterFacts.isControlPlane(facts.named("Node", authorityNode(values)));
+            values.detect(
+                    "cluster.apiServer",
+                    "127.0.0.1:" + (!isServer ? "6444" : port.isEmpty() ? "6443" : port),
+                    "the local address of k3s");
+        }
         if (!hasProxy && !address.isEmpty() && facts.fabric().isMissingNode()) {
             values.detect(
                     "cluster.apiServer",

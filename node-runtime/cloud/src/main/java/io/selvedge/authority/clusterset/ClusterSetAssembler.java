@@ -81,10 +81,12 @@ public final class ClusterSetAssembler {
             List<SignedRecord> trust,
             boolean notifyingHost) {
         var settings = view.settings();
-        return settings == null || ClusterSetTransitions.isStandalone(intent, state, view)
-                ? new Result(intent, List.of())
-                : new ClusterSetAssembler(intent, view, trust)
-                        .plan(state, settings.payload(), notifyingHost);
+        var assembler = new ClusterSetAssembler(intent, view, trust);
+        if (settings == null || ClusterSetTransitions.isStandalone(intent, state, view)) {
+            assembler.checker.checkTranslationSettings(true);
+            return new Result(intent, List.copyOf(assembler.problems));
+        }
+        return assembler.plan(state, settings.payload(), notifyingHost);
     }
 
     private Result plan(
@@ -130,6 +132,7 @@ public final class ClusterSetAssembler {
                                 .add(parts[1]);
                         checker.checkMember(state, community, parts[0], parts[1]);
                     }
+                    checker.checkCommunity(community, members);
                 });
         var ownCluster = declared.clusters().get(self);
         var ownCommunities = byCluster.getOrDefault(self, new TreeMap<>());

@@ -3,6 +3,7 @@
 package io.selvedge.authority.clusterset;
 
 import io.selvedge.model.AddressTranslation;
+import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.ClusterSetIntent;
@@ -12,7 +13,9 @@ import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.trust.ClusterSetView;
 import io.selvedge.replication.trust.View;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -70,6 +73,34 @@ final class ClusterSetChecker {
                                             .formatted(cluster),
                             "check the name and spec.cidrs of the Cluster; instead of a cloud node, write %s.connector"
                                     .formatted(cluster)));
+        }
+    }
+
+    /** Reports a shared Community that cannot connect any two of its members. */
+    void checkCommunity(String community, SortedSet<String> members) {
+        var families = new ArrayList<Boolean>();
+        for (var member : members) {
+            var parts = member.split("\\.", 2);
+            var cluster = view.clusterSet().clusters().get(parts[0]);
+            var profile = cluster == null ? null : cluster.profile();
+            var pods = profile == null ? null : profile.members().get(parts[1]);
+            if (pods == null || pods.isEmpty()) {
+                return; // The member is reported, or its profile has not arrived yet.
+            }
+            pods.stream().map(Cidr::isV6).distinct().forEach(families::add);
+        }
+        if (families.size() == Set.copyOf(families).size()) {
+            problems.add(
+                    ClusterSetProblem.of(
+                            "Community",
+                            community,
+                            "Community %s has no effect, because %s"
+                                    .formatted(
+                                            community,
+                                            members.size() == 1
+                                                    ? "it has only one usable member"
+                                                    : "the pods of its members have no IP family in common"),
+                            "add a member whose pods have the same IP family"));
         }
     }
 

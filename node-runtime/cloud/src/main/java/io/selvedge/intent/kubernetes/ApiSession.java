@@ -267,8 +267,7 @@ final class ApiSession implements AutoCloseable {
     private static RuntimeException withCrdHint(IntentKind kind, RuntimeException failed) {
         return failed instanceof KubernetesClientException error && isNotFound(error)
                 ? new KubernetesClientException(
-                        ("the resource type %s is not installed; run 'kubectl apply"
-                                        + " -f deploy/chart/crds'")
+                        "the resource type %s is not installed; run 'selvedge upgrade', or apply the directory crds of the Helm chart"
                                 .formatted(kind.fullName()))
                 : failed;
     }

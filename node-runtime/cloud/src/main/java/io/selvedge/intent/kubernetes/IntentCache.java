@@ -11,6 +11,7 @@ import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.kubernetes.ObjectCache.Anomaly;
+import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.model.PersistentSortedMap;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -280,8 +281,7 @@ public final class IntentCache {
                                                 : "failed to list %s, so Selvedge cannot warn about"
                                                         + " these objects, which it does not support")
                                         .formatted(kind.fullName()),
-                                "run 'kubectl apply -f deploy/chart/rbac' to grant"
-                                        + " the permission"));
+                                KubeApiConnectionConfig.RBAC_FIX));
     }
 
     /**

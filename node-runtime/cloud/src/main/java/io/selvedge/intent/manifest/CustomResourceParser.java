@@ -159,7 +159,8 @@ final class CustomResourceParser {
         return widest;
     }
 
-    static DeclaredObject fabric(YamlField document, Consumer<ManifestError> onIgnored)
+    static DeclaredObject fabric(
+            YamlField document, boolean fromKubernetes, Consumer<ManifestError> onIgnored)
             throws ManifestException {
         var name = name(document);
         var spec =
@@ -184,8 +185,7 @@ final class CustomResourceParser {
                                         "connectorWorkers",
                                         "connectors"));
         var workloads = spec.find("workloads");
-        // Only objects from Kubernetes have a slash in their location, as in fabrics/beijing.
-        if (workloads != null && !workloads.file().contains("/")) {
+        if (workloads != null && !fromKubernetes) {
             onIgnored.accept(
                     workloads
                             .location()
@@ -236,7 +236,8 @@ final class CustomResourceParser {
                 FabricDnsManifest.parse(spec.find("dns")),
                 topology(spec.find("zone")),
                 topology(spec.find("region")),
-                enforcesPolicies(document, spec));
+                enforcesPolicies(document, spec),
+                fromKubernetes);
     }
 
     /** Returns the switch for network policies, whose default the annotation can change. */

@@ -177,7 +177,7 @@ public record LastGoodFile(Path path) {
         var object = new ManifestObject(document.get("object", "object: {}"), null);
         return new AcceptedObject(
                 document.get("file", "file: a.yaml").text(),
-                ManifestReader.declaration(object, _ -> {}));
+                ManifestReader.declaration(object, document.flag("kubernetes", false), _ -> {}));
     }
 
     private static List<IpAddress> addresses(YamlField document) throws ManifestException {

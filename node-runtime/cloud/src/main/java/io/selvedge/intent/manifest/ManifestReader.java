@@ -25,6 +25,11 @@ public final class ManifestReader {
     private ManifestReader() {}
 
     public static DeclaredObjects.Snapshot read(String file, String text) {
+        return read(file, text, false);
+    }
+
+    /** Parses a file whose objects are meant for a Kubernetes API server, or for a directory. */
+    public static DeclaredObjects.Snapshot read(String file, String text, boolean fromKubernetes) {
         var declarations = new ArrayList<DeclaredObject>();
         var rejections = new ArrayList<Rejection>();
         var documents = new AtomicInteger();
@@ -34,7 +39,7 @@ public final class ManifestReader {
                     text,
                     document -> {
                         documents.incrementAndGet();
-                        read(document, declarations, rejections);
+                        read(document, fromKubernetes, declarations, rejections);
                     });
         } catch (ManifestException notYaml) {
             return new DeclaredObjects.Snapshot(
@@ -65,18 +70,22 @@ public final class ManifestReader {
     public static DeclaredObjects.Snapshot read(String location, Map<String, ?> object) {
         var declarations = new ArrayList<DeclaredObject>();
         var rejections = new ArrayList<Rejection>();
-        read(YamlField.of(location, object), declarations, rejections);
+        read(YamlField.of(location, object), true, declarations, rejections);
         return new DeclaredObjects.Snapshot(declarations, rejections);
     }
 
     private static void read(
-            YamlField document, List<DeclaredObject> declarations, List<Rejection> rejections) {
+            YamlField document,
+            boolean fromKubernetes,
+            List<DeclaredObject> declarations,
+            List<Rejection> rejections) {
         try {
             for (var object : ManifestObject.of(document)) {
                 try {
                     declarations.add(
                             declaration(
                                     object,
+                                    fromKubernetes,
                                     error -> rejections.add(new Rejection(object.key(), error))));
                 } catch (ManifestException fault) {
                     rejections.add(new Rejection(object.key(), fault.error(), restriction(object)));
@@ -127,7 +136,8 @@ public final class ManifestReader {
      * @param onIgnored receives an error for each part that is ignored while the rest of the object
      *     is accepted
      */
-    static DeclaredObject declaration(ManifestObject object, Consumer<ManifestError> onIgnored)
+    static DeclaredObject declaration(
+            ManifestObject object, boolean fromKubernetes, Consumer<ManifestError> onIgnored)
             throws ManifestException {
         var fields = object.fields();
         var type = object.type();
@@ -143,7 +153,8 @@ public final class ManifestReader {
                     ServiceExportManifest.read(fields);
             case "fabedge.io/v1alpha1 Community" -> CustomResourceParser.community(fields);
             case "fabedge.io/v1alpha1 Cluster" -> CustomResourceParser.cluster(fields);
-            case "selvedge.io/v1alpha1 Fabric" -> CustomResourceParser.fabric(fields, onIgnored);
+            case "selvedge.io/v1alpha1 Fabric" ->
+                    CustomResourceParser.fabric(fields, fromKubernetes, onIgnored);
             case "networking.k8s.io/v1 ServiceCIDR" -> ServiceManifestParser.cidrs(fields);
             case "networking.k8s.io/v1 NetworkPolicy" ->
                     PolicyManifestParser.read(fields, true, onIgnored);

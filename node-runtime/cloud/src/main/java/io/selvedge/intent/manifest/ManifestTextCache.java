@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.LastGoodObjects.AcceptedObject;
@@ -67,7 +68,10 @@ final class ManifestTextCache {
 
     private static Text text(AcceptedObject object, Map<String, String> files) {
         return new Text(
-                files.computeIfAbsent(object.file(), file -> line(Map.of("file", file))),
+                object.declaration() instanceof DeclaredObject.OfFabric fabric
+                                && fabric.fromKubernetes()
+                        ? line(new TreeMap<>(Map.of("file", object.file(), "kubernetes", true)))
+                        : files.computeIfAbsent(object.file(), file -> line(Map.of("file", file))),
                 line(ManifestWriter.writeCompatible(object.declaration())));
     }
 

@@ -101,7 +101,7 @@ final class ServiceManifestParser {
                         spec.text("type").equals("ExternalName")
                                 ? spec.get("externalName", "externalName: db.example.org").text()
                                 : "",
-                        isGlobal(metadata),
+                        isGlobal(metadata, onIgnored),
                         labels.containsKey(PROXY_NAME)
                                 || (labels.containsKey(HEADLESS_LABEL) && !addresses.isEmpty()),
                         ServiceExposureParser.read(document, metadata, spec, onIgnored),
@@ -141,8 +141,17 @@ final class ServiceManifestParser {
                 .equalsIgnoreCase("auto");
     }
 
-    private static boolean isGlobal(YamlField metadata) throws ManifestException {
+    private static boolean isGlobal(YamlField metadata, Consumer<ManifestError> onIgnored)
+            throws ManifestException {
         var labels = metadata.find("labels");
+        var label = labels == null ? null : labels.find(GLOBAL);
+        if (label != null && !List.of("true", "false").contains(label.text())) {
+            onIgnored.accept(
+                    label.location()
+                            .warning(
+                                    "has no effect, because its value is not 'true'",
+                                    "set the value to \"true\", or remove the label"));
+        }
         return labels != null && labels.text(GLOBAL).equals("true");
     }
 

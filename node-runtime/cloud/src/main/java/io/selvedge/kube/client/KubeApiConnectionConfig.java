@@ -30,6 +30,10 @@ import org.jspecify.annotations.Nullable;
  *     process runs
  */
 public record KubeApiConnectionConfig(@Nullable Path kubeconfig) {
+    /** The fix for a missing permission of the authority. */
+    public static final String RBAC_FIX =
+            "run 'selvedge upgrade', or apply the directory rbac of the Helm chart";
+
     private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
     private static final int REQUEST_TIMEOUT_MILLIS = 30_000;
     private static final int TOO_MANY_REQUESTS = 429;

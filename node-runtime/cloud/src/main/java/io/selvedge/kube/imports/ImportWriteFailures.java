@@ -22,8 +22,7 @@ final class ImportWriteFailures {
     /** The fix for a request that the API server forbids. */
     static final String PERMISSION_HINT =
             "global services need this permission for their ClusterIPs and for the DNS of cloud pods:"
-                    + " set the Helm value globalServices.writeObjects to true, or without Helm run"
-                    + " 'kubectl apply -f deploy/chart/rbac'";
+                    + " set the Helm value globalServices.writeObjects to true, or without Helm apply the directory rbac of the chart";
 
     private static final Backoff RETRIES =
             Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(16));

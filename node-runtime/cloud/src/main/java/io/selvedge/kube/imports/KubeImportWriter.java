@@ -301,7 +301,7 @@ public final class KubeImportWriter implements AutoCloseable {
                 importsProblem =
                         "failed to write ServiceImports: "
                                 + (failed.getCode() == HttpURLConnection.HTTP_NOT_FOUND
-                                        ? "their CRD is not installed: run 'kubectl create -f deploy/chart/mcs'"
+                                        ? "their CRD is not installed: run 'selvedge upgrade', or apply the directory mcs of the Helm chart"
                                         : KubeApiConnectionConfig.describe(
                                                 failed, ImportWriteFailures.PERMISSION_HINT));
             }

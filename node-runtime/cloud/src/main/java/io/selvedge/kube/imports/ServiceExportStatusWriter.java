@@ -258,8 +258,7 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
                                     .formatted(
                                             id,
                                             KubeApiConnectionConfig.describe(
-                                                    failed,
-                                                    "run 'kubectl apply -f deploy/chart/rbac'")));
+                                                    failed, KubeApiConnectionConfig.RBAC_FIX)));
             return false;
         }
     }

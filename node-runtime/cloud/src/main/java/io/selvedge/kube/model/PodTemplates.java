@@ -13,6 +13,7 @@ import java.io.UncheckedIOException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
@@ -43,6 +44,11 @@ final class PodTemplates {
 
     private static final String CONTAINER = "/spec/containers/0";
     private static final String SETTINGS = "SELVEDGE_SETTINGS";
+
+    /** The field of the workloads that overrides the host directory of a volume, by volume name. */
+    private static final Map<String, String> CNI_VOLUMES =
+            Map.of("conflists", "cniConfDir", "plugins", "cniBinDir");
+
     private static final int NODE_NAME_MAX = 40;
     private static final ObjectNode BASE_DAEMON_SET = loadBase();
 
@@ -223,6 +229,13 @@ final class PodTemplates {
         var container = pod.withObject(CONTAINER).put("image", workloads.image());
         for (var secret : workloads.spec().path("imagePullSecrets")) {
             pod.withArray("/spec/imagePullSecrets").addObject().set("name", secret);
+        }
+        for (var volume : pod.withArray("/spec/volumes")) {
+            var field = CNI_VOLUMES.get(volume.path("name").asText());
+            var path = field == null ? "" : workloads.spec().path(field).asText();
+            if (!path.isEmpty()) {
+                volume.withObject("/hostPath").put("path", path);
+            }
         }
         var resources =
                 workloads

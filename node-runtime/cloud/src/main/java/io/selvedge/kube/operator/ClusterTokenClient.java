@@ -54,8 +54,7 @@ public final class ClusterTokenClient implements AutoCloseable {
         } catch (KubernetesClientException failed) {
             close();
             throw new IOException(
-                    KubeApiConnectionConfig.describe(
-                            failed, "run 'kubectl apply -f deploy/chart/rbac'"),
+                    KubeApiConnectionConfig.describe(failed, KubeApiConnectionConfig.RBAC_FIX),
                     failed);
         }
     }

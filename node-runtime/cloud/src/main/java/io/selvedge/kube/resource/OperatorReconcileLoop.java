@@ -169,6 +169,6 @@ public final class OperatorReconcileLoop implements Runnable {
 
     private static String describe(Exception failed) {
         return KubeApiConnectionConfig.describe(
-                failed, "apply the RBAC manifests in deploy/chart/operator");
+                failed, "run 'selvedge upgrade', or apply operator/rbac.yaml of the Helm chart");
     }
 }

@@ -345,7 +345,7 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
                             .formatted(
                                     access,
                                     KubeApiConnectionConfig.describe(
-                                            failure, "run 'kubectl apply -f deploy/chart/rbac'"));
+                                            failure, KubeApiConnectionConfig.RBAC_FIX));
         }
         writeBackoff = writeBackoff.doubled();
         pollBackoff = pollBackoff.reset();

@@ -74,8 +74,7 @@ final class WarningEventWriter implements Runnable {
                                         .formatted(
                                                 access,
                                                 KubeApiConnectionConfig.describe(
-                                                        failed,
-                                                        "run 'kubectl apply -f deploy/chart/rbac'"));
+                                                        failed, KubeApiConnectionConfig.RBAC_FIX));
                     }
                 }
             }

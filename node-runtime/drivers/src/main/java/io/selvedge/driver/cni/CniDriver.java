@@ -13,6 +13,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -47,7 +49,9 @@ public final class CniDriver implements Driver<Conflist> {
      * The maximum number of bytes to read from the conflist file. A generated conflist is always
      * smaller.
      */
-    private static final int MAX_FILE_BYTES = 64 * 1024;
+    static final int MAX_FILE_BYTES = 64 * 1024;
+
+    private static final Pattern PLUGIN_TYPE = Pattern.compile("\"type\"\\s*:\\s*\"([^\"]+)");
 
     /** The maximum number of pod addresses to list in a message. */
     private static final int MAX_LISTED_PODS = 5;
@@ -69,16 +73,25 @@ public final class CniDriver implements Driver<Conflist> {
      * @param binDir the CNI plugin directory, or null to install no plugin scripts
      */
     public CniDriver(Path confDir, Path ipamDir, @Nullable Path binDir) {
-        this(confDir, ipamDir, binDir, () -> {});
+        this(confDir, ipamDir, binDir, null, () -> {});
     }
 
-    /** Creates a driver that awaits a check before it creates the conflist. */
+    /**
+     * Creates a driver that awaits a check before it creates the conflist.
+     *
+     * @param pluginSource the directory from which to add the standard plugins to {@code binDir},
+     *     or null
+     */
     public CniDriver(
-            Path confDir, Path ipamDir, @Nullable Path binDir, Precondition beforeFirstPod) {
+            Path confDir,
+            Path ipamDir,
+            @Nullable Path binDir,
+            @Nullable Path pluginSource,
+            Precondition beforeFirstPod) {
         this.beforeFirstPod = beforeFirstPod;
         this.directory = confDir;
         this.file = confDir.resolve(FILE);
-        this.scripts = new CniScripts(binDir, ipamDir);
+        this.scripts = new CniScripts(binDir, ipamDir, pluginSource);
     }
 
     @Override
@@ -111,22 +124,32 @@ public final class CniDriver implements Driver<Conflist> {
                 : stalePods(current.get());
     }
 
-    /**
-     * Describes a CNI configuration file that takes precedence over Selvedge's, or returns null.
-     * The runtime uses the file whose name sorts first.
-     */
     private @Nullable String overridingConfig() throws IOException {
+        var first = overridingFile(directory);
+        return first == null || MultusConfig.find(directory) != null
+                ? null
+                : "pods are attached using the CNI configuration %s because it sorts before %s; remove the first of these files and restart the affected pods, or if it belongs to Multus, make Selvedge its default network"
+                        .formatted(first, FILE);
+    }
+
+    /** Returns the names of the programs that a runtime must find in order to run a conflist. */
+    public static List<String> requiredPlugins(Path conflist) throws IOException {
+        return PLUGIN_TYPE
+                .matcher(BoundedFileReader.head(conflist, MAX_FILE_BYTES))
+                .results()
+                .map(each -> each.group(1))
+                .filter(CniScripts::isOwn)
+                .toList();
+    }
+
+    /** Returns the file that the runtime uses because it sorts before Selvedge's, or null. */
+    static @Nullable Path overridingFile(Path directory) throws IOException {
         try (var files = Files.list(directory)) {
             return files.map(each -> each.getFileName().toString())
-                    .filter(name -> CONFIG_FILE_NAME.matcher(name).matches())
-                    .sorted()
-                    .findFirst()
-                    .filter(first -> !first.equals(FILE))
-                    .map(first ->
-                            ("pods are attached using the CNI configuration %s"
-                                            + " because it sorts before %s; remove the first of these files and"
-                                            + " restart the affected pods")
-                                    .formatted(directory.resolve(first), FILE))
+                    .filter(name ->
+                            CONFIG_FILE_NAME.matcher(name).matches() && name.compareTo(FILE) < 0)
+                    .min(Comparator.naturalOrder())
+                    .map(directory::resolve)
                     .orElse(null);
         }
     }
@@ -178,12 +201,17 @@ public final class CniDriver implements Driver<Conflist> {
                     "a node can have only one conflist, but the diff adds " + diff.add());
         }
         if (!diff.add().isEmpty()) {
-            var desired = ConflistJson.render(diff.add().getFirst().resource(), scripts);
             scripts.install();
             if (!Files.exists(file)) {
                 beforeFirstPod.await();
             }
-            if (!Files.exists(file) || !readConflist().equals(desired)) {
+            var current = Files.exists(file) ? readConflist() : "";
+            var desired =
+                    ConflistJson.render(
+                            diff.add().getFirst().resource(),
+                            scripts,
+                            ConflistJson.chainedPlugins(current));
+            if (!ConflistJson.read(current).equals(ConflistJson.read(desired))) {
                 AtomicFile.write(file, desired);
             }
         } else if (!Collections.disjoint(observe(), diff.remove())) {

@@ -22,6 +22,12 @@ final class ConflistJson {
     private ConflistJson() {}
 
     static String render(Conflist conflist, CniScripts scripts) throws IOException {
+        return render(conflist, scripts, List.of());
+    }
+
+    /** Renders the list, followed by the plugins that other programs have chained to it. */
+    static String render(Conflist conflist, CniScripts scripts, List<Object> chained)
+            throws IOException {
         // A pod gets one address from each range set, taken from the first range with a free
         // address.
         var families =
@@ -61,20 +67,48 @@ final class ConflistJson {
         var list = new LinkedHashMap<String, Object>();
         list.put("cniVersion", "0.4.0");
         list.put("name", conflist.name());
-        var plugins = new ArrayList<Map<String, Object>>();
+        // CRI-O fails a pod if CHECK fails, which it does with older versions of the bandwidth
+        // plugin.
+        list.put("disableCheck", true);
+        var plugins = new ArrayList<Object>();
         plugins.add(bridge);
         plugins.add(pluginWithCapability("portmap", "portMappings"));
         plugins.add(pluginWithCapability("bandwidth", "bandwidth"));
         if (scripts.areUsed()) {
             plugins.add(Map.of("type", CniScripts.POLICY));
         }
+        plugins.addAll(chained);
         list.put("plugins", plugins);
-        return JSON.std.with(JSON.Feature.PRETTY_PRINT_OUTPUT).asString(list) + "\n";
+        return JSON.std
+                        .with(JSON.Feature.PRETTY_PRINT_OUTPUT, JSON.Feature.WRITE_NULL_PROPERTIES)
+                        .asString(list)
+                + "\n";
+    }
+
+    /** Returns the plugins of other programs in a conflist. */
+    static List<Object> chainedPlugins(String text) {
+        return read(text).get("plugins") instanceof List<?> plugins
+                ? plugins.stream()
+                        .filter(each ->
+                                each instanceof Map<?, ?> plugin
+                                        && plugin.get("type") instanceof String type
+                                        && !CniScripts.isOwn(type))
+                        .map(Object.class::cast)
+                        .toList()
+                : List.of();
+    }
+
+    /** Returns the fields of a JSON object, or no fields if the text is anything else. */
+    static Map<?, ?> read(String text) {
+        try {
+            return JSON.std.anyFrom(text) instanceof Map<?, ?> fields ? fields : Map.of();
+        } catch (IOException invalid) {
+            return Map.of();
+        }
     }
 
     /**
-     * Parses a conflist. Returns empty unless the text is exactly what {@link #render} would
-     * produce.
+     * Parses a conflist. Returns empty unless {@link #render} would produce the same JSON value.
      */
     static Optional<Conflist> parse(String text, CniScripts scripts) {
         try {
@@ -119,7 +153,7 @@ final class ConflistJson {
 
     private static boolean rendersAs(Conflist conflist, CniScripts scripts, String text) {
         try {
-            return render(conflist, scripts).equals(text);
+            return read(render(conflist, scripts, chainedPlugins(text))).equals(read(text));
         } catch (IOException unprintable) {
             return false;
         }

@@ -12,6 +12,7 @@ import io.selvedge.plan.service.RunningPod;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -53,6 +54,10 @@ public final class HostPortRestorer {
     private static final Logger LOG = LoggerFactory.getLogger(HostPortRestorer.class);
 
     private static final String NFT_PROGRAM = "xtables-nft-multi";
+
+    /** The name of portmap's backend for hosts without iptables. */
+    private static final String NFTABLES = "nftables";
+
     private static final String MAIN_CHAIN = "CNI-HOSTPORT-DNAT";
     private static final String POD_CHAIN_PREFIX = "CNI-DN-";
     private static final int CHAIN_NAME_LENGTH = 28;
@@ -73,7 +78,7 @@ public final class HostPortRestorer {
     private final CniResultCache cache;
     private final List<Path> pluginDirs;
     private final Path linkDir;
-    private final Path lockFile;
+    private final Path hostRoot;
     private final Queue<DeletedRule> deleted = new ArrayBlockingQueue<>(MAX_DELETED_RULES);
 
     /** The mappings of deleted rules that have not been restored, by the pod's chain name. */
@@ -82,7 +87,7 @@ public final class HostPortRestorer {
     /** The pods whose rules were restored, by sandbox ID. */
     private final Map<String, Sandbox> restored = new HashMap<>();
 
-    /** The iptables program whose backend last had portmap's rules, or null if that is unknown. */
+    /** The iptables program or {@link #NFTABLES} that last had portmap's rules; null if unknown. */
     private volatile @Nullable String backend;
 
     private record DeletedRule(String chain, PortMapping mapping) {}
@@ -108,20 +113,20 @@ public final class HostPortRestorer {
      * @param results the directory of the runtime's CNI result cache
      * @param pluginDirs the directories in which to search for portmap, in order
      * @param linkDir a private directory for the links through which portmap finds iptables
-     * @param lockFile the host's xtables.lock, which iptables-legacy must lock; the file at the
-     *     default path cannot be created in a read-only container
+     * @param hostRoot the host's root directory, which has its programs and the lock of
+     *     iptables-legacy
      */
     public HostPortRestorer(
             CommandRunner commands,
             Path results,
             List<Path> pluginDirs,
             Path linkDir,
-            Path lockFile) {
+            Path hostRoot) {
         this.commands = commands;
         this.cache = new CniResultCache(results);
         this.pluginDirs = List.copyOf(pluginDirs);
         this.linkDir = linkDir;
-        this.lockFile = lockFile;
+        this.hostRoot = hostRoot;
     }
 
     /** Records a rule that the kernel reports as deleted, if the rule implemented a hostPort. */
@@ -231,7 +236,26 @@ public final class HostPortRestorer {
         if (nft.contains(MAIN_CHAIN) != legacy.contains(MAIN_CHAIN)) {
             backend = nft.contains(MAIN_CHAIN) ? NFT_PROGRAM : LegacyIptables.PROGRAM;
         }
-        return nft + legacy + listTable(v6, "cni_hostport");
+        var own = listTable(v6, "cni_hostport");
+        if (!own.isEmpty() && !(nft + legacy).contains(MAIN_CHAIN)) {
+            backend = NFTABLES;
+        }
+        return nft + legacy + own;
+    }
+
+    private boolean hostHas(String program) {
+        return Stream.of("usr/sbin", "usr/bin", "sbin", "bin", "usr/local/sbin", "usr/local/bin")
+                .anyMatch(each ->
+                        Files.exists(
+                                hostRoot.resolve(each).resolve(program),
+                                LinkOption.NOFOLLOW_LINKS));
+    }
+
+    /** Returns a warning if the host lacks the programs that portmap runs, or else null. */
+    public @Nullable String missingPrograms() {
+        return hostHas("iptables") || hostHas("nft")
+                ? null
+                : "pods with a hostPort cannot start, because the host has neither nft nor iptables; install the package nftables";
     }
 
     private String listTable(boolean v6, String table) throws IOException {
@@ -240,30 +264,35 @@ public final class HostPortRestorer {
     }
 
     private void portmap(String verb, Sandbox sandbox) throws IOException {
-        var program = backend;
+        var program = backend == null && !hostHas("iptables") ? NFTABLES : backend;
         if (program == null) {
             throw new IOException("the iptables backend of the container runtime is unknown");
         }
         var plugin = find("portmap", pluginDirs.stream());
         var searchPath = Objects.toString(System.getenv("PATH"), "") + ":/usr/sbin:/sbin";
-        var iptables = find(program, Stream.of(searchPath.split(":", -1)).map(Path::of));
+        boolean nftables = program.equals(NFTABLES);
         Files.createDirectories(linkDir);
-        for (var name : List.of("iptables", "ip6tables")) {
+        for (var name : nftables ? List.<String>of() : List.of("iptables", "ip6tables")) {
+            var iptables = find(program, Stream.of(searchPath.split(":", -1)).map(Path::of));
             Files.deleteIfExists(linkDir.resolve(name));
             Files.createSymbolicLink(linkDir.resolve(name), iptables);
         }
         var config =
                 Map.of(
-                        "cniVersion", Objects.toString(sandbox.result().get("cniVersion"), "0.4.0"),
-                        "name", HostNetworkSettings.NETWORK,
-                        "type", "portmap",
-                        "prevResult", sandbox.result(),
+                        "cniVersion",
+                        Objects.toString(sandbox.result().get("cniVersion"), "0.4.0"),
+                        "name",
+                        HostNetworkSettings.NETWORK,
+                        "type",
+                        "portmap",
+                        "backend",
+                        nftables ? NFTABLES : "iptables",
+                        "prevResult",
+                        sandbox.result(),
                         "runtimeConfig",
-                                Map.of(
-                                        "portMappings",
-                                        sandbox.mappings().stream()
-                                                .map(PortMapping::fields)
-                                                .toList()));
+                        Map.of(
+                                "portMappings",
+                                sandbox.mappings().stream().map(PortMapping::fields).toList()));
         // portmap requires a value for CNI_NETNS, but changes only the host's namespace.
         var environment =
                 Map.of(
@@ -278,7 +307,7 @@ public final class HostPortRestorer {
                         "CNI_PATH",
                         String.valueOf(plugin.getParent()),
                         "XTABLES_LOCKFILE",
-                        lockFile.toString(),
+                        hostRoot.resolve("run/xtables.lock").toString(),
                         "PATH",
                         linkDir.toAbsolutePath() + ":" + searchPath);
         var command = List.of(plugin.toString());

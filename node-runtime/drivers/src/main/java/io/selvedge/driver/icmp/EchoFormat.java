@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param tos the IPv4 type of service or the IPv6 traffic class
  * @param payloadBytes the number of bytes after the ICMP header, from 0 to {@link
  *     #MAX_PAYLOAD_BYTES}
- * @param dontFragment whether a request that exceeds the path MTU is lost instead of fragmented
+ * @param dontFragment whether a request is sent unfragmented, regardless of its route's MTU
  */
 public record EchoFormat(
         @Nullable IpAddress source, int tos, int payloadBytes, boolean dontFragment) {

@@ -32,7 +32,7 @@ final class EchoSocket implements AutoCloseable {
     private static final int IP_MTU_DISCOVER = 10;
     private static final int IPV6_MTU_DISCOVER = 23;
     private static final int IPV6_TCLASS = 67;
-    private static final int PMTUDISC_DO = 2;
+    private static final int PMTUDISC_PROBE = 3;
     private static final int SO_ATTACH_FILTER = 26;
     private static final int SIOCGSTAMPNS = 0x8907;
 
@@ -91,7 +91,7 @@ final class EchoSocket implements AutoCloseable {
                                 || set(
                                         level,
                                         v6 ? IPV6_MTU_DISCOVER : IP_MTU_DISCOVER,
-                                        PMTUDISC_DO)),
+                                        PMTUDISC_PROBE)),
                 "set the options of an ICMP socket");
         // Without CAP_NET_ADMIN, the buffers keep their default size.
         var _ = set(Libc.SOL_SOCKET, Libc.SO_SNDBUFFORCE, BUFFER_BYTES);

@@ -3,17 +3,26 @@
 package io.selvedge.driver.ip;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.PortTester;
 import io.selvedge.driver.icmp.EchoFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
 import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
+import java.net.PortUnreachableException;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Pings an address from the probe pod, so that the packets take the same path as pod traffic. */
-public record PodPinger(CommandRunner host, ProbeNamespace probe) {
+public record PodPinger(CommandRunner host, ProbeNamespace probe) implements PortTester {
     private static final int PERIOD_MILLIS = 200;
     private static final int TIMEOUT_MILLIS = 1_000;
 
@@ -41,5 +50,34 @@ public record PodPinger(CommandRunner host, ProbeNamespace probe) {
                         .sorted(Comparator.comparingLong(IcmpPinger.Echo::round))
                         .map(echo -> Math.round(echo.millis() * 1_000) / 1_000.0)
                         .toList();
+    }
+
+    @Override
+    public Result test(
+            @Nullable IpAddress source, IpAddress to, boolean tcp, int port, int timeoutMillis)
+            throws IOException {
+        var local = new InetSocketAddress(source == null ? null : source.toInetAddress(), 0);
+        var remote = new InetSocketAddress(to.toInetAddress(), port);
+        return (source == null ? probe.inside() : host)
+                .call(() -> {
+                    try (var stream = new Socket();
+                            var datagrams = new DatagramSocket(local)) {
+                        if (tcp) {
+                            stream.bind(local);
+                            stream.connect(remote, timeoutMillis);
+                        } else {
+                            var packet = new DatagramPacket(new byte[] {'\n'}, 1);
+                            datagrams.connect(remote);
+                            datagrams.setSoTimeout(timeoutMillis);
+                            datagrams.send(packet);
+                            datagrams.receive(packet);
+                        }
+                        return Result.ANSWERED;
+                    } catch (ConnectException | PortUnreachableException refused) {
+                        return Result.REFUSED;
+                    } catch (SocketTimeoutException | NoRouteToHostException lost) {
+                        return Result.NO_REPLY;
+                    }
+                });
     }
 }

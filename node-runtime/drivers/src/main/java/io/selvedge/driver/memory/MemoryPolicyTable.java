@@ -49,7 +49,11 @@ public final class MemoryPolicyTable implements PolicyTable {
     private int failuresLeft;
 
     private record Packet(
-            IpAddress client, IpAddress server, @Nullable TransportProtocol protocol, int port) {
+            IpAddress client,
+            IpAddress server,
+            @Nullable TransportProtocol protocol,
+            int port,
+            boolean translated) {
         IpAddress at(Side side) {
             return side == Side.CLIENT ? client : server;
         }
@@ -63,15 +67,21 @@ public final class MemoryPolicyTable implements PolicyTable {
      */
     public synchronized boolean allows(
             IpAddress client, IpAddress server, @Nullable TransportProtocol protocol, int port) {
-        var packet = new Packet(client, server, protocol, port);
+        var packet = new Packet(client, server, protocol, port, false);
         return client.equals(server)
                 || (passes(client, Hook.EGRESS, packet) && passes(server, Hook.INGRESS, packet));
+    }
+
+    /** Returns whether a local pod may connect to a remote address that this node substituted. */
+    public synchronized boolean allowsTranslated(
+            IpAddress client, IpAddress server, @Nullable TransportProtocol protocol, int port) {
+        return passes(client, Hook.EGRESS, new Packet(client, server, protocol, port, true));
     }
 
     /** Returns whether the chains allow a connection from a local pod to this node. */
     public synchronized boolean allowsToNode(
             IpAddress client, IpAddress node, @Nullable TransportProtocol protocol, int port) {
-        return passes(client, Hook.EGRESS_TO_NODE, new Packet(client, node, protocol, port));
+        return passes(client, Hook.EGRESS_TO_NODE, new Packet(client, node, protocol, port, false));
     }
 
     /** Returns whether a bridge port may use an address. Without rules, every port is open. */
@@ -255,6 +265,7 @@ public final class MemoryPolicyTable implements PolicyTable {
                         range.protocol() == protocol
                                 && range.first() <= port
                                 && port <= range.last();
+                case Match.Translated() -> packet.translated();
                 case Match.PortSet(var set) ->
                         protocol != null
                                 && resources.contains(
@@ -274,7 +285,7 @@ public final class MemoryPolicyTable implements PolicyTable {
                             case Match.CidrSet cidrs -> sets.add(cidrs.set());
                             case Match.PortSet ports -> sets.add(ports.set());
                             case Match.Cidrs cidrs -> requireDisjoint(cidrs.cidrs());
-                            case Match.PortRange _ -> {}
+                            case Match.PortRange _, Match.Translated _ -> {}
                         }
                     }
                 }

@@ -493,8 +493,10 @@ final class NftRules {
 
     private static String[] forBothFamilies(String line) {
         return new String[] {
-            line.replace("IP", "ip").replaceAll("(@[a-z_]+)N\\b", "$14"),
-            line.replace("IP", "ip6").replaceAll("(@[a-z_]+)N\\b", "$16")
+            NftScript.replaceOutsideQuotes(
+                    line, text -> text.replace("IP", "ip").replaceAll("(@[a-z_]+)N\\b", "$14")),
+            NftScript.replaceOutsideQuotes(
+                    line, text -> text.replace("IP", "ip6").replaceAll("(@[a-z_]+)N\\b", "$16"))
         };
     }
 

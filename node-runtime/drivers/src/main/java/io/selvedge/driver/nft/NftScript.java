@@ -13,6 +13,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.ObjIntConsumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Generates scripts for {@code nft -f -} that create, update or delete the packet filter table.
  * Each script is one atomic transaction.
  */
-final class NftScript {
+public final class NftScript {
     static final String TABLE = "inet selvedge";
     static final SortedSet<String> SETS = new TreeSet<>();
 
@@ -288,5 +289,16 @@ final class NftScript {
                                 .formatted(verb, TABLE, name, String.join(", ", chunk)));
             }
         });
+    }
+
+    /**
+     * Expands the placeholders of a rule, and leaves its quoted names, such as devices, unchanged.
+     */
+    public static String replaceOutsideQuotes(String rule, UnaryOperator<String> expand) {
+        var parts = rule.split("\"", -1);
+        for (int i = 0; i < parts.length; i += 2) {
+            parts[i] = expand.apply(parts[i]);
+        }
+        return String.join("\"", parts);
     }
 }

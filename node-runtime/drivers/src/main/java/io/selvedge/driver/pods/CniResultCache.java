@@ -9,6 +9,7 @@ import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.service.RunningPod;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lists pods from the libcni cache, in which container runtimes store the result of each CNI ADD.
  * The cache survives a reboot, so a pod is considered running only while the host end of its veth
- * exists.
+ * exists. Multus and cri-dockerd have their own caches next to the runtime's.
  */
 public record CniResultCache(Path directory) {
     private static final Path DEVICES = Path.of("/proc/thread-self/net/dev");
@@ -42,10 +43,27 @@ public record CniResultCache(Path directory) {
 
     /** Returns the entries of the running pods, or an empty list if the cache does not exist. */
     public List<Entry> running() throws IOException {
-        return Files.isDirectory(directory) ? running(new HashSet<>()) : List.of();
+        return directories().isEmpty() ? List.of() : running(new HashSet<>());
+    }
+
+    private List<Path> directories() {
+        return Stream.of(
+                        directory,
+                        directory.resolveSibling("multus/results"),
+                        directory.resolveSibling("cache/results"))
+                .filter(Files::isDirectory)
+                .toList();
+    }
+
+    /** Returns a value that changes when an entry is added or removed. */
+    long lastModified() {
+        return directories().stream().mapToLong(each -> each.toFile().lastModified()).sum();
     }
 
     PodSandboxes read() throws IOException {
+        if (directories().isEmpty()) {
+            throw new NoSuchFileException(directory.toString());
+        }
         var known = new HashSet<String>();
         var running = running(known).stream().map(Entry::pod).toList();
         return new PodSandboxes(known, running);
@@ -54,25 +72,25 @@ public record CniResultCache(Path directory) {
     /** Returns the entries of the running pods, and adds the IDs of all sandboxes to a set. */
     private List<Entry> running(Set<String> known) throws IOException {
         var running = new ArrayList<Entry>();
-        try (var files = Files.newDirectoryStream(directory, HostNetworkSettings.NETWORK + "-*")) {
-            var results = new ArrayList<Map<String, Object>>();
-            for (var file : files) {
-                results.add(read(file));
+        var results = new ArrayList<Map<String, Object>>();
+        for (var each : directories()) {
+            try (var files = Files.newDirectoryStream(each, HostNetworkSettings.NETWORK + "-*")) {
+                files.forEach(file -> results.add(read(file)));
             }
-            // List the devices after reading the files, because a veth is created before its result
-            // is cached.
-            var devices =
-                    Files.readAllLines(DEVICES).stream()
-                            .map(line -> line.split(":", 2)[0].strip())
-                            .collect(Collectors.toSet());
-            for (var cached : results) {
-                var id = String.valueOf(cached.get("containerId"));
-                known.add(id);
-                if (cached.get("result") instanceof Map<?, ?> result
-                        && hostDevicesExist(result, devices)) {
-                    pod(cached, result)
-                            .ifPresent(pod -> running.add(new Entry(id, pod, cached, result)));
-                }
+        }
+        // List the devices after reading the files, because a veth is created before its result
+        // is cached.
+        var devices =
+                Files.readAllLines(DEVICES).stream()
+                        .map(line -> line.split(":", 2)[0].strip())
+                        .collect(Collectors.toSet());
+        for (var cached : results) {
+            var id = String.valueOf(cached.get("containerId"));
+            if (known.add(id)
+                    && cached.get("result") instanceof Map<?, ?> result
+                    && hostDevicesExist(result, devices)) {
+                pod(cached, result)
+                        .ifPresent(pod -> running.add(new Entry(id, pod, cached, result)));
             }
         }
         return running;

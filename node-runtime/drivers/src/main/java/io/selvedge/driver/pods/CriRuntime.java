@@ -39,13 +39,21 @@ final class CriRuntime {
         return grpc.socket();
     }
 
+    ProtoFields call(String method, byte[] request) throws IOException {
+        return grpc.call(SERVICE + method, request);
+    }
+
+    /** Returns the IDs of all sandboxes, including stopped ones. */
+    List<String> sandboxIds() throws IOException {
+        return call("ListPodSandbox", new byte[0]).messages(1).stream()
+                .map(each -> each.text(1))
+                .toList();
+    }
+
     PodSandboxes read() throws IOException {
-        var sandboxes = grpc.call(SERVICE + "ListPodSandbox", new byte[0]).messages(1);
+        var sandboxes = call("ListPodSandbox", new byte[0]).messages(1);
         var withRunningContainers =
-                grpc
-                        .call(SERVICE + "ListContainers", RUNNING_CONTAINERS_REQUEST)
-                        .messages(1)
-                        .stream()
+                call("ListContainers", RUNNING_CONTAINERS_REQUEST).messages(1).stream()
                         .map(container -> container.text(2))
                         .collect(Collectors.toSet());
         var known = new HashSet<String>();
@@ -77,10 +85,7 @@ final class CriRuntime {
             var out = CodedOutputStream.newInstance(request);
             out.writeString(1, id);
             out.flush();
-            var network =
-                    grpc.call(SERVICE + "PodSandboxStatus", request.toByteArray())
-                            .message(1)
-                            .message(5);
+            var network = call("PodSandboxStatus", request.toByteArray()).message(1).message(5);
             known =
                     Stream.concat(Stream.of(network), network.messages(2).stream())
                             .flatMap(ip -> PodSandboxes.address(ip.text(1)))

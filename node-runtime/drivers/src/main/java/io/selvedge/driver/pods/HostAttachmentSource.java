@@ -286,7 +286,7 @@ public final class HostAttachmentSource implements AttachmentSource {
      * because a runtime creates a file before it writes the content.
      */
     private void readResultCache(boolean always) throws IOException {
-        long modified = results.directory().toFile().lastModified();
+        long modified = results.lastModified();
         resultReads = modified != resultsModified ? 0 : Math.min(resultReads + 1, 2);
         resultsModified = modified;
         if (always || resultReads < 2) {

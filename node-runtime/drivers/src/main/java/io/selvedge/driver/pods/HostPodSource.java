@@ -3,7 +3,6 @@
 package io.selvedge.driver.pods;
 
 import io.selvedge.driver.PodSource;
-import io.selvedge.file.BoundedFileReader;
 import io.selvedge.plan.service.RunningPod;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
@@ -11,9 +10,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,7 +27,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class HostPodSource implements PodSource {
     private static final Logger LOG = LoggerFactory.getLogger(HostPodSource.class);
-    private static final int MAX_LEASE_BYTES = 1_024;
 
     private final Path leases;
     private final List<CriRuntime> runtimes;
@@ -96,16 +94,10 @@ public final class HostPodSource implements PodSource {
 
     /** Returns the IDs of the sandboxes that have an address lease. */
     private Set<String> leaseOwners() throws IOException {
-        var leaseOwners = new HashSet<String>();
-        try (var files = Files.newDirectoryStream(leases, "[0-9a-f]*")) {
-            for (var file : files) {
-                var lease = attempt(() -> BoundedFileReader.head(file, MAX_LEASE_BYTES));
-                if (lease != null) {
-                    lease.lines().findFirst().ifPresent(leaseOwners::add);
-                }
-            }
-        }
-        return leaseOwners;
+        return AddressLeases.read(leases).stream()
+                .map(AddressLeases.Lease::sandbox)
+                .filter(id -> !id.isEmpty())
+                .collect(Collectors.toSet());
     }
 
     private interface Query<T> {

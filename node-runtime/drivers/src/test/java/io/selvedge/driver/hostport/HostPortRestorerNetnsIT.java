@@ -52,6 +52,8 @@ class HostPortRestorerNetnsIT {
         node.exec("ip link add veth1 up type veth peer name peer1");
         node.exec("ip address add 10.244.1.1/24 dev veth1");
         portmap("ADD");
+        Files.createDirectory(directory.resolve("run"));
+        Files.createFile(Files.createDirectory(directory.resolve("sbin")).resolve("iptables"));
     }
 
     @AfterEach
@@ -99,7 +101,7 @@ class HostPortRestorerNetnsIT {
         node.exec("iptables-legacy -t nat -N CNI-HOSTPORT-DNAT");
         assertThat(restore(restorer(MAPPINGS))).isNull();
         assertThat(node.exec("iptables-legacy -t nat -S")).contains("10.244.1.2:80");
-        assertThat(directory.resolve("xtables.lock")).exists();
+        assertThat(directory.resolve("run/xtables.lock")).exists();
     }
 
     @Test
@@ -146,7 +148,7 @@ class HostPortRestorerNetnsIT {
                 directory,
                 List.of(PLUGINS),
                 directory.resolve("links"),
-                directory.resolve("xtables.lock"));
+                directory);
     }
 
     private @Nullable String restore(HostPortRestorer restorer) {

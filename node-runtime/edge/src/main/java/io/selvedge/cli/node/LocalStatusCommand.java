@@ -88,6 +88,12 @@ final class LocalStatusCommand implements Callable<Integer> {
                     fault == null ? "" : fault.text("message"));
         }
         var text = new StringBuilder(node.toCompactString() + "\n" + tunnels.toCompactString());
+        var addresses = status.object("podAddresses");
+        if (addresses != null && !addresses.fields().isEmpty()) {
+            text.append(
+                    "\npod addresses: %d used, %d free\n"
+                            .formatted(addresses.number("used"), addresses.number("free")));
+        }
         text.append(PolicyStatusTable.of(List.of(status)));
         var clusters = ClusterTable.of(status);
         text.append(clusters.table()).append(clusters.findings());

@@ -6,6 +6,7 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.node.install.CniDirectoryDetector;
 import io.selvedge.node.install.HostInstaller;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.process.SystemdUnits;
@@ -81,7 +82,7 @@ final class NodeUninstallCommand implements Callable<Integer> {
                                         : "would keep %s and %s")
                                 .formatted(settings.enrollment(), settings.dataDir()));
             }
-            HostInstaller.remove(settings, toFabEdge);
+            HostInstaller.remove(CniDirectoryDetector.detect(settings), toFabEdge);
             new SystemdUnits(Path.of("/")).remove();
             next.add(
                     toFabEdge

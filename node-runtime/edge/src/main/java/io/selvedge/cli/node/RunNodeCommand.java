@@ -6,6 +6,7 @@ import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.node.Node;
+import io.selvedge.node.install.CniDirectoryDetector;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.process.HeapTrimmer;
@@ -96,7 +97,7 @@ public final class RunNodeCommand implements Callable<Integer> {
             var settings = NodeSettings.load(config);
             warmedUp.join(); // Two threads that initialize logging concurrently would cause SLF4J
             // warnings.
-            var node = Node.start(settings);
+            var node = Node.start(CniDirectoryDetector.detect(settings));
             started.complete(node);
             Watchdog.haltOnUncaughtException();
             var watchdog = new Watchdog(node);

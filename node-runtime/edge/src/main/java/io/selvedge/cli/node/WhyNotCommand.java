@@ -89,6 +89,11 @@ public final class WhyNotCommand extends AbstractPathCommand {
                     text.append(
                             "  - addresses are translated: %s\n".formatted(link.text("message")));
                 }
+                if (link.text("link").equals("probes")
+                        && link.text("state").equals("unknown")
+                        && answer.texts("pending").isEmpty()) {
+                    text.append("  - %s\n".formatted(link.text("message")));
+                }
                 text.append(
                         link.text("state").equals("degraded")
                                 ? "  - the path from %s is degraded at the %s link: %s\n"

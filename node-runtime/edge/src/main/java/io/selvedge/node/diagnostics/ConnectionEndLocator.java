@@ -63,7 +63,94 @@ record ConnectionEndLocator(
         if (nodeResolver.remote(state, text) != null) {
             return new Located(text, null, null, List.of());
         }
-        var node = nodeResolver.node(state, text);
+        return host(nodeResolver.node(state, text));
+    }
+
+    /** Returns a client. A host uses its gateway address in tunnels, whichever address names it. */
+    Located client(String text) {
+        var client = locate(text);
+        var node =
+                client.pod() == null && client.node() == null && !client.addresses().isEmpty()
+                        ? nodeWith(client.addresses().getFirst())
+                        : null;
+        return node == null ? client : host(node);
+    }
+
+    /**
+     * Returns the node that has an underlay address, or null.
+     *
+     * @throws QueryException if several nodes have the address
+     */
+    @Nullable Subject nodeWith(IpAddress address) {
+        var nodes =
+                state.view().grants().keySet().stream()
+                        .filter(node -> underlay(node).addresses().contains(address))
+                        .toList();
+        if (nodes.size() > 1) {
+            throw new QueryException(
+                    400,
+                    "%d nodes have the address %s: give the name of the node"
+                            .formatted(nodes.size(), address));
+        }
+        return nodes.isEmpty() ? null : nodes.getFirst();
+    }
+
+    /** Returns a node with the addresses that it has outside the fabric. */
+    Located underlay(Subject node) {
+        var grant = DiagnosticsService.grant(state, node);
+        var addresses = new ArrayList<>(grant.access().addresses());
+        var gateways = host(node).addresses();
+        cloud().hosts()
+                .forEach((address, gateway) -> {
+                    if (gateways.contains(gateway)) {
+                        addresses.add(address);
+                    }
+                });
+        Stream.ofNullable(state.view().endpoint(node))
+                .forEach(endpoint -> addresses.addAll(endpoint.payload().addresses()));
+        return new Located(grant.name(), node, null, addresses);
+    }
+
+    /**
+     * Returns the host to whose gateway address a pod's packets for an address are sent, or null.
+     */
+    @Nullable Located translatedHost(Located client, IpAddress address) {
+        if (client.pod() == null) {
+            return null;
+        }
+        if (client.node() != null && DiagnosticsService.grant(state, client.node()).isEdge()) {
+            var gateway = cloud().hosts().get(address);
+            return gateway == null ? null : at(gateway);
+        }
+        return state.view().grants().entrySet().stream()
+                .filter(each ->
+                        each.getValue().payload().isEdge()
+                                && each.getValue().payload().access().addresses().contains(address))
+                .map(each -> host(each.getKey()))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Returns whether a CNI plugin other than Selvedge enforces the policies of a pod. */
+    boolean usesForeignCni(Located pod) {
+        return pod.node() == null
+                ? cloud().cni() != CloudNetwork.Cni.SELVEDGE
+                : cloud().usesForeignCni(DiagnosticsService.grant(state, pod.node()));
+    }
+
+    /** Returns the first Service that matches, by a linear search. */
+    @Nullable ServiceSpec findService(Predicate<ServiceSpec> matches) {
+        var services = statusRegistry.serviceState().services();
+        return services.names()
+                .flatMap(name -> Stream.ofNullable(services.get(name)))
+                .map(service -> service.spec())
+                .filter(matches)
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Returns a node with the addresses that it has in the fabric. */
+    Located host(Subject node) {
         var grant = DiagnosticsService.grant(state, node);
         return new Located(
                 grant.name(),

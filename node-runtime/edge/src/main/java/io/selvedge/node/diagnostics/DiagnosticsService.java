@@ -3,6 +3,7 @@
 package io.selvedge.node.diagnostics;
 
 import com.fasterxml.jackson.jr.ob.JSON;
+import io.selvedge.driver.PortTester;
 import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.explain.GrantDigest;
 import io.selvedge.model.IpAddress;
@@ -74,6 +75,7 @@ public final class DiagnosticsService {
             ChangeLog changes,
             QueryTransport remoteNodes,
             EchoSender echoSender,
+            PortTester portTester,
             Function<String, Optional<String>> absenceReason,
             Supplier<List<String>> problems) {
         this.problems = problems;
@@ -82,7 +84,7 @@ public final class DiagnosticsService {
         this.changes = changes;
         this.remoteNodes = new RemoteNodeClient(statusRegistry, remoteNodes);
         this.queryRouter = new NodeQueryRouter(statusRegistry, this.remoteNodes, nodeResolver);
-        this.pings = new PingService(this.remoteNodes, echoSender, nodeResolver);
+        this.pings = new PingService(this.remoteNodes, echoSender, portTester, nodeResolver);
         this.pairs = new NodePairDiagnostics(statusRegistry, this.remoteNodes, pings, nodeResolver);
         this.connections =
                 new PodConnectionDiagnostics(statusRegistry, this.remoteNodes, nodeResolver, pairs);
@@ -209,6 +211,7 @@ public final class DiagnosticsService {
                     json(ServiceDiagnostics.local(statusRegistry, state.view(), service));
             case Lookup(var name, var type) -> json(queryRouter.resolveLocally(state, name, type));
             case Echo echo -> json(pings.echo(state, echo));
+            case PeerRequest.Connect connect -> json(pings.connect(state, connect));
             case PeerRequest.Policy policy ->
                     json(
                             new LocalPolicyExplainer(state, statusRegistry.policyState())

@@ -3,7 +3,6 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.explain.PolicyDecisionText;
-import io.selvedge.explain.PortSpan;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.Subject;
@@ -18,6 +17,7 @@ import io.selvedge.plan.policy.PolicyDecision;
 import io.selvedge.plan.policy.PolicyEvaluator;
 import io.selvedge.plan.policy.PolicyInputs;
 import io.selvedge.plan.policy.PolicyPod;
+import io.selvedge.plan.policy.PortSpan;
 import io.selvedge.plan.service.RunningPod;
 import io.selvedge.replication.trust.View;
 import java.time.Instant;
@@ -32,7 +32,7 @@ final class LocalPolicyExplainer {
             "check that the authority is running and up to date, and that the node is connected";
 
     /** The address of each node's DNS server. */
-    private static final IpAddress NODE_DNS = IpAddress.parse("169.254.25.10");
+    static final IpAddress NODE_DNS = IpAddress.parse("169.254.25.10");
 
     private final ViewAndPlan state;
     private final PolicyState policyState;

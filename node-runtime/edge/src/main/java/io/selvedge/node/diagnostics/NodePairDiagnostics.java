@@ -14,12 +14,15 @@ import io.selvedge.explain.ConnectivitySnapshot;
 import io.selvedge.explain.DeniedTrafficExplainer;
 import io.selvedge.explain.RemoteConnectivityExplainer;
 import io.selvedge.explain.RemoteTarget;
+import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
+import io.selvedge.model.TransportProtocol;
 import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.plan.ConnectorRanker;
+import io.selvedge.plan.policy.PortSpan;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -50,9 +53,15 @@ record NodePairDiagnostics(
     /**
      * Explains both directions of the path between two nodes, in the format of {@code
      * explain.schema.json}.
+     *
+     * @param port the port to test if the destination is in another cluster, or null
      */
     Map<String, @Nullable Object> explain(
-            ViewAndPlan state, String from, String to, QueryDeadline deadline) {
+            ViewAndPlan state,
+            String from,
+            String to,
+            @Nullable PortSpan port,
+            QueryDeadline deadline) {
         var source = nodeResolver.remote(state, from);
         var destination = nodeResolver.remote(state, to);
         if (source != null && destination != null) {
@@ -62,11 +71,11 @@ record NodePairDiagnostics(
                             .formatted(from, to));
         }
         if (source != null) {
-            return explainRemote(state, nodeResolver.node(state, to), source, true, deadline);
+            return explainRemote(state, nodeResolver.node(state, to), source, true, port, deadline);
         }
         if (destination != null) {
             return explainRemote(
-                    state, nodeResolver.node(state, from), destination, false, deadline);
+                    state, nodeResolver.node(state, from), destination, false, port, deadline);
         }
         var one = nodeResolver.node(state, from);
         var other = nodeResolver.node(state, to);
@@ -130,6 +139,7 @@ record NodePairDiagnostics(
             Subject node,
             RemoteTarget target,
             boolean inbound,
+            @Nullable PortSpan port,
             QueryDeadline deadline) {
         var name = name(state, node);
         var outbound = queryRemotePath(state, node, target, deadline);
@@ -137,12 +147,28 @@ record NodePairDiagnostics(
         var returning = new ArrayList<CheckResult>();
         if (outbound.problem() == null
                 && links.stream().noneMatch(link -> link.state() == State.FAILED)) {
-            var echo = checkRemoteEcho(state, node, target, deadline);
+            // The policies of a remote client may drop pings, but never those to its node's probe
+            // pod.
+            var pinged =
+                    inbound && port != null
+                            ? new RemoteTarget(
+                                    target.text(), target.cluster(), target.member(), null)
+                            : target;
+            var echo =
+                    port == null || inbound || target.address() == null
+                            ? checkRemoteEcho(state, node, pinged, deadline)
+                            : checkRemotePort(
+                                    state,
+                                    node,
+                                    target.cluster(),
+                                    target.address(),
+                                    port,
+                                    deadline);
             links.add(echo);
             if (echo.state() == State.OK) {
                 returning.add(
                         new CheckResult(
-                                Check.PROBES, State.OK, "the echo reply arrived", List.of(), ""));
+                                Check.PROBES, State.OK, "the reply arrived", List.of(), ""));
             }
         }
         var directions =
@@ -221,8 +247,60 @@ record NodePairDiagnostics(
                         "%s does not answer pings, although there is a route to cluster %s"
                                 .formatted(address, target.cluster()),
                         List.of(),
-                        "check that the pod and its node are running, and run 'selvedge doctor' in cluster "
-                                + target.cluster());
+                        "check that the pod and its node are running, and run 'selvedge doctor' in cluster %s; if its network policies drop pings, use --port"
+                                .formatted(target.cluster()));
+    }
+
+    /**
+     * Tests a port instead of ping, because the other cluster's policies may allow only the port.
+     */
+    private CheckResult checkRemotePort(
+            ViewAndPlan state,
+            Subject node,
+            String cluster,
+            IpAddress address,
+            PortSpan port,
+            QueryDeadline deadline) {
+        boolean tcp = port.protocol() == TransportProtocol.TCP;
+        var result =
+                tcp || port.protocol() == TransportProtocol.UDP
+                        ? deadline.await(
+                                        "the port test",
+                                        pings.test(
+                                                state,
+                                                node,
+                                                new PeerRequest.Connect(
+                                                        address, tcp, port.first())))
+                                .flatMap(each -> each)
+                                .orElse(null)
+                        : null;
+        var tested = "port %s of %s".formatted(port, address);
+        if (result == null) {
+            return new CheckResult(
+                    Check.PROBES, State.UNKNOWN, tested + " was not tested", List.of(), "");
+        }
+        var sources = grant(state, node).podCidrs();
+        return switch (result) {
+            case ANSWERED ->
+                    new CheckResult(Check.PROBES, State.OK, tested + " answers", List.of(), "");
+            case REFUSED ->
+                    new CheckResult(
+                            Check.PROBES,
+                            State.FAILED,
+                            tested + " refuses connections",
+                            List.of(),
+                            "check that the pod listens on that port");
+            // A UDP server need not answer an arbitrary datagram.
+            case NO_REPLY ->
+                    new CheckResult(
+                            Check.PROBES,
+                            tcp ? State.FAILED : State.UNKNOWN,
+                            "%s does not answer a test from the pod network of %s, although there is a route to cluster %s"
+                                    .formatted(tested, name(state, node), cluster),
+                            List.of(),
+                            "check that the pod is running, and that the network policies of cluster %s allow all of %s, in the form in which that cluster sees it"
+                                    .formatted(cluster, sources));
+        };
     }
 
     static Map<String, @Nullable Object> body(

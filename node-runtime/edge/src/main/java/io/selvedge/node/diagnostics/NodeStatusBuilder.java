@@ -131,6 +131,7 @@ public final class NodeStatusBuilder {
         document.put(
                 "uplinks",
                 statusRegistry.uplinks().stream().map(NodeStatusBuilder::uplink).toList());
+        document.put("podAddresses", statusRegistry.podAddresses());
         document.put("networkPolicy", networkPolicy());
         document.put("operations", operations());
         var refusals = new LinkedHashMap<String, Long>();

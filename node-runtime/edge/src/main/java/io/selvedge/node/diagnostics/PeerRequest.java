@@ -3,10 +3,10 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.explain.ConnectivityExplainer;
-import io.selvedge.explain.PortSpan;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.plan.policy.PortSpan;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +35,9 @@ sealed interface PeerRequest {
 
     /** Requests that the receiver send 1 to 99 echo requests to an address. */
     record Echo(IpAddress to, int count) implements PeerRequest {}
+
+    /** Requests that the receiver test a TCP or UDP port of a pod in another cluster. */
+    record Connect(IpAddress to, boolean tcp, int port) implements PeerRequest {}
 
     /**
      * Requests the receiver's network policy decision for a connection of one of its pods.
@@ -86,6 +89,7 @@ sealed interface PeerRequest {
             case Endpoints(var service) -> "service " + service;
             case Lookup(var name, var type) -> "resolve " + name + " " + type;
             case Echo(var to, var count) -> "echo " + to + " " + count;
+            case Connect(var to, var tcp, var port) -> (tcp ? "tcp " : "udp ") + to + " " + port;
             case Policy(var direction, var client, var server, var port) ->
                     Policy.PREFIX
                             + "%s %s %s"
@@ -109,6 +113,14 @@ sealed interface PeerRequest {
             case "service/1" -> new Endpoints(last);
             case "resolve/2" -> new Lookup(words.get(1), last);
             case "policy/3" -> Policy.parse(words.get(1), words.get(2), last);
+            case "tcp/2", "udp/2" -> {
+                var to = ConnectivityExplainer.address(words.get(1));
+                yield to != null
+                                && last.matches("[1-9]\\d{0,4}")
+                                && Integer.parseInt(last) <= 65_535
+                        ? new Connect(to, words.getFirst().equals("tcp"), Integer.parseInt(last))
+                        : null;
+            }
             case "echo/2" -> {
                 var to = ConnectivityExplainer.address(words.get(1));
                 yield to != null && last.matches("[1-9]\\d?")

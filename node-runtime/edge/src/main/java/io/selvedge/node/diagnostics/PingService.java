@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import io.selvedge.driver.PortTester;
 import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
@@ -10,6 +11,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
 import io.selvedge.node.diagnostics.PeerRequest.Echo;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
+import io.selvedge.paths.PathEstimator;
 import io.selvedge.paths.PathQuality;
 import java.io.IOException;
 import java.util.HashMap;
@@ -18,7 +20,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +32,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class PingService {
     private static final String PROBLEM = "problem";
+    private static final String RESULT = "result";
+
+    /** The least timeout of a port test, which allows for one SYN retransmission (RFC 6298). */
+    private static final int PORT_TIMEOUT_MILLIS = 1_500;
+
     private static final String MILLISECONDS = "milliseconds";
 
     /** The maximum number of pings with which a check confirms that its first ping was lost. */
@@ -34,6 +44,7 @@ final class PingService {
 
     private final RemoteNodeClient remoteNodes;
     private final DiagnosticsService.EchoSender pods;
+    private final PortTester ports;
     private final NodeNameResolver nodeResolver;
 
     /**
@@ -48,9 +59,11 @@ final class PingService {
     PingService(
             RemoteNodeClient remoteNodes,
             DiagnosticsService.EchoSender pods,
+            PortTester ports,
             NodeNameResolver nodeResolver) {
         this.remoteNodes = remoteNodes;
         this.pods = pods;
+        this.ports = ports;
         this.nodeResolver = nodeResolver;
     }
 
@@ -150,20 +163,65 @@ final class PingService {
                             .formatted(own.name(), address));
         }
         try {
-            var source =
-                    own.podCidrs().isEmpty() || cloud(state).usesForeignCni(own)
-                            ? Cidr.gatewayFor(address, own.podCidrs()).orElse(own.fabricAddress())
-                            : null;
             return Map.of(
                     MILLISECONDS,
                     pods.echo(
-                            source,
+                            source(state, address),
                             address,
                             request.count(),
                             quality(state, address).timeoutMillis()));
         } catch (IOException failed) {
             return Map.of(
                     PROBLEM, own.name() + " failed to send the pings: " + failed.getMessage());
+        }
+    }
+
+    /** Returns the address of the host from which to test, or null to test from the probe pod. */
+    private static @Nullable IpAddress source(ViewAndPlan state, IpAddress to) {
+        var own = DiagnosticsService.grant(state, state.plan().self());
+        return own.podCidrs().isEmpty() || cloud(state).usesForeignCni(own)
+                ? Cidr.gatewayFor(to, own.podCidrs()).orElse(own.fabricAddress())
+                : null;
+    }
+
+    /**
+     * Tests a port from the pod network of a node. The result is empty if the test cannot be run.
+     */
+    CompletionStage<Optional<PortTester.Result>> test(
+            ViewAndPlan state, Subject from, PeerRequest.Connect request) {
+        Function<UntrustedReply, Optional<PortTester.Result>> parse =
+                reply ->
+                        Stream.of(PortTester.Result.values())
+                                .filter(each -> each.name().equals(reply.text(RESULT)))
+                                .findFirst();
+        return from.equals(state.plan().self())
+                ? CompletableFuture.supplyAsync(
+                        () -> parse.apply(new UntrustedReply(connect(state, request))),
+                        work -> Thread.ofVirtual().name("port-test").start(work))
+                : remoteNodes.query(state, from, request, parse, _ -> Optional.empty());
+    }
+
+    /**
+     * Tests a port of another cluster from the local node, and returns the result as JSON fields.
+     */
+    Map<String, Object> connect(ViewAndPlan state, PeerRequest.Connect request) {
+        var to = request.to();
+        if (state.view().clusterSet().remoteCidrs().stream().noneMatch(cidr -> cidr.contains(to))) {
+            return Map.of(PROBLEM, to + " is not in another cluster");
+        }
+        var path = quality(state, to);
+        int timeout =
+                (int)
+                        Math.min(
+                                PathEstimator.MAX_MILLIS,
+                                PORT_TIMEOUT_MILLIS + path.exchangeMillis());
+        try {
+            return Map.of(
+                    RESULT,
+                    ports.test(source(state, to), to, request.tcp(), request.port(), timeout)
+                            .name());
+        } catch (IOException failed) {
+            return Map.of(PROBLEM, String.valueOf(failed.getMessage()));
         }
     }
 

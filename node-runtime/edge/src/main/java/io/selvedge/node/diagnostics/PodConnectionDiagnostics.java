@@ -7,7 +7,6 @@ import static io.selvedge.node.diagnostics.DiagnosticsService.isCloud;
 import static io.selvedge.node.diagnostics.DiagnosticsService.name;
 
 import io.selvedge.explain.ConnectivityExplainer;
-import io.selvedge.explain.PortSpan;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
@@ -20,6 +19,7 @@ import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.plan.policy.PolicyConnection.End;
+import io.selvedge.plan.policy.PortSpan;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -50,16 +50,19 @@ record PodConnectionDiagnostics(
     private static final int MAX_BACKENDS = 3;
 
     /** The query about one end of a connection, with the result that the local node expects. */
-    private record EndQuery(Located end, PeerRequest.Policy request, PolicyCheck expected) {}
+    private record EndQuery(
+            Located end, PeerRequest.Policy request, PolicyCheck expected, String note) {}
 
     /**
      * A connection between two ends.
      *
-     * @param addresses the address of the client and of the server
+     * @param sender the end at which the path to the server starts
+     * @param addresses the address of the sender and of the server
      * @param port null for all ports
      */
     private record Connection(
             Located client,
+            Located sender,
             Located server,
             List<IpAddress> addresses,
             @Nullable PortSpan port,
@@ -116,21 +119,20 @@ record PodConnectionDiagnostics(
                         || snapshot.policies().isEmpty()
                         || (ConnectivityExplainer.address(from) == null
                                 && ConnectivityExplainer.address(to) == null))) {
-            return pairs.explain(state, from, to, deadline);
+            return pairs.explain(state, from, to, null, deadline);
         }
         var local = new LocalPolicyExplainer(state, statusRegistry.policyState());
         var locator =
                 new ConnectionEndLocator(statusRegistry, state, nodeResolver, local.resolver());
-        var client = locator.locate(from);
-        var spec = locator.service(target.server());
-        if (spec != null) {
-            var service = ServiceBackends.of(state, locator, client, spec, target);
-            return explainService(state, local, locator.cloud(), client, service, deadline);
+        var client = locator.client(from);
+        var service = ServiceBackends.find(locator, client, target);
+        if (service != null) {
+            return explainService(state, local, locator, client, service, deadline);
         }
         var server = locator.locate(target.server());
-        boolean sameFamily = !addresses(client, server).isEmpty();
+        boolean sameFamily = !new PolicyFlow(client, server, null, "").addresses().isEmpty();
         if (allPorts && !named && (!sameFamily || (client.pod() == null && server.pod() == null))) {
-            return pairs.explain(state, from, to, deadline);
+            return pairs.explain(state, from, to, null, deadline);
         }
         if (!sameFamily) {
             throw new QueryException(
@@ -138,8 +140,15 @@ record PodConnectionDiagnostics(
                     "%s and %s have no known addresses of the same IP family: give the addresses of two pods"
                             .formatted(client.name(), server.name()));
         }
-        var connection = connection(local, client, server, allPorts ? null : port(target, server));
-        var pending = start(state, local, locator.cloud(), connection, new HashMap<>());
+        var connection =
+                connection(
+                        local,
+                        locator,
+                        client,
+                        server,
+                        allPorts ? null : port(target, server),
+                        null);
+        var pending = start(state, local, locator, connection, new HashMap<>());
         var path = path(state, local, connection, deadline);
         return body(path, decide(connection, pending, deadline), deadline);
     }
@@ -151,20 +160,27 @@ record PodConnectionDiagnostics(
     private Map<String, @Nullable Object> explainService(
             ViewAndPlan state,
             LocalPolicyExplainer local,
-            CloudNetwork cloud,
+            ConnectionEndLocator locator,
             Located client,
             ServiceBackends service,
             QueryDeadline deadline) {
         var connections =
                 service.backends().stream()
-                        .map(each -> connection(local, client, each.server(), each.port()))
+                        .map(each ->
+                                connection(
+                                        local,
+                                        locator,
+                                        client,
+                                        each.server(),
+                                        each.port(),
+                                        service.nodePort()))
                         .sorted(Comparator.comparing(each -> !each.isExpectedToFail()))
                         .limit(MAX_BACKENDS)
                         .toList();
         var failures = new HashMap<Subject, CompletionStage<String>>();
         var pending =
                 connections.stream()
-                        .map(each -> start(state, local, cloud, each, failures))
+                        .map(each -> start(state, local, locator, each, failures))
                         .toList();
         // The path is checked while the nodes respond, so that their timeouts do not add up.
         var path = path(state, local, connections.getFirst(), deadline);
@@ -184,25 +200,43 @@ record PodConnectionDiagnostics(
     }
 
     private static Connection connection(
-            LocalPolicyExplainer local, Located client, Located server, @Nullable PortSpan port) {
-        var addresses = addresses(client, server);
+            LocalPolicyExplainer local,
+            ConnectionEndLocator locator,
+            Located client,
+            Located server,
+            @Nullable PortSpan port,
+            @Nullable PolicyFlow nodePort) {
         var queries = new ArrayList<EndQuery>();
         for (var direction : List.of(Direction.EGRESS, Direction.INGRESS)) {
             var own = direction == Direction.EGRESS ? client : server;
             if (own.pod() != null) {
+                var flow =
+                        direction == Direction.EGRESS
+                                ? PolicyFlow.egress(locator, client, server, port, nodePort)
+                                : PolicyFlow.ingress(locator, client, server, port, nodePort);
+                var addresses = flow.addresses();
                 var request =
                         new PeerRequest.Policy(
-                                direction, addresses.getFirst(), addresses.getLast(), port);
+                                direction, addresses.getFirst(), addresses.getLast(), flow.port());
                 var expected =
                         local.evaluate(
                                 request,
                                 own.node(),
-                                new End(client.pod(), request.client()),
-                                new End(server.pod(), request.server()));
-                queries.add(new EndQuery(own, request, expected));
+                                new End(flow.client().pod(), request.client()),
+                                new End(flow.server().pod(), request.server()));
+                queries.add(new EndQuery(own, request, expected, flow.note()));
             }
         }
-        return new Connection(client, server, addresses, port, queries);
+        // The tunnel that matters for a NodePort leads from its node to the backend.
+        var entry = nodePort == null ? null : nodePort.server().node();
+        var sender = entry == null ? client : locator.host(entry);
+        return new Connection(
+                client,
+                sender,
+                server,
+                new PolicyFlow(sender, server, port, "").addresses(),
+                port,
+                queries);
     }
 
     /** Waits for the checks of a connection and combines them. */
@@ -211,8 +245,12 @@ record PodConnectionDiagnostics(
         var verdict = Outcome.ALLOWED;
         PolicyCheck blocking = null;
         var checks = new ArrayList<Map<String, @Nullable Object>>();
-        for (var each : pending) {
-            var check = deadline.await(each.node(), each.result()).orElse(each.late());
+        for (int index = 0; index < pending.size(); index++) {
+            var each = pending.get(index);
+            var check =
+                    deadline.await(each.node(), each.result())
+                            .orElse(each.late())
+                            .withNote(connection.queries().get(index).note());
             checks.add(check.fields(each.direction(), each.node()));
             if (check.state().blocks()) {
                 verdict = Outcome.DENIED;
@@ -253,18 +291,6 @@ record PodConnectionDiagnostics(
         }
     }
 
-    /** Returns an address of the client and of the server in one IP family, or an empty list. */
-    private static List<IpAddress> addresses(Located client, Located server) {
-        for (var source : client.addresses()) {
-            for (var destination : server.addresses()) {
-                if (source.isV6() == destination.isV6()) {
-                    return List.of(source, destination);
-                }
-            }
-        }
-        return List.of();
-    }
-
     private static PortSpan port(ConnectionTarget target, Located server) {
         if (!target.hasNamedPort()) {
             int number = Integer.parseInt(target.port());
@@ -293,11 +319,11 @@ record PodConnectionDiagnostics(
     private List<PendingCheck> start(
             ViewAndPlan state,
             LocalPolicyExplainer local,
-            CloudNetwork cloud,
+            ConnectionEndLocator locator,
             Connection connection,
             Map<Subject, CompletionStage<String>> failures) {
         return connection.queries().stream()
-                .map(each -> start(state, local, cloud, each, failures))
+                .map(each -> start(state, local, locator, each, failures))
                 .toList();
     }
 
@@ -305,7 +331,7 @@ record PodConnectionDiagnostics(
     private PendingCheck start(
             ViewAndPlan state,
             LocalPolicyExplainer local,
-            CloudNetwork cloud,
+            ConnectionEndLocator locator,
             EndQuery query,
             Map<Subject, CompletionStage<String>> failures) {
         var end = query.end();
@@ -315,10 +341,8 @@ record PodConnectionDiagnostics(
         var self = state.plan().self();
         var name = node == null ? "a cloud node" : name(state, node);
         PolicyCheck result;
-        if (node == null
-                ? cloud.cni() != CloudNetwork.Cni.SELVEDGE
-                : cloud.usesForeignCni(grant(state, node))) {
-            result = foreignCheck(cloud.cni(), end, expected);
+        if (locator.usesForeignCni(end)) {
+            result = foreignCheck(locator.cloud().cni(), end, expected);
         } else if (self.equals(node)) {
             result = local.explain(request);
         } else if (node == null
@@ -426,12 +450,12 @@ record PodConnectionDiagnostics(
             LocalPolicyExplainer local,
             Connection connection,
             QueryDeadline deadline) {
-        var from = pathEnd(state, local, connection.client(), connection.addresses().getFirst());
+        var from = pathEnd(state, local, connection.sender(), connection.addresses().getFirst());
         var to = pathEnd(state, local, connection.server(), connection.addresses().getLast());
         if (from != null && to != null) {
             var node = ConnectivityExplainer.find(state.view(), from);
             if (node == null || !node.equals(ConnectivityExplainer.find(state.view(), to))) {
-                return pairs.explain(state, from, to, deadline);
+                return pairs.explain(state, from, to, connection.port(), deadline);
             }
         }
         var names =

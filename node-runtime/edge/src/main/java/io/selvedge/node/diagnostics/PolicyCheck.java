@@ -86,6 +86,11 @@ record PolicyCheck(
                 ageSeconds);
     }
 
+    /** Appends a note to the message, unless the note is empty. */
+    PolicyCheck withNote(String note) {
+        return note.isEmpty() ? this : withMessage(message + "; " + note);
+    }
+
     PolicyCheck withMessage(String other) {
         return new PolicyCheck(state, other, fix, tier, policies, rule, ageSeconds);
     }

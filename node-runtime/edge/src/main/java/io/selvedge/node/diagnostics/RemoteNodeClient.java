@@ -101,7 +101,7 @@ record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport)
         var health = statusRegistry.tunnels().health().get(grant.name());
         boolean healthy = health != null && health.health() == PathHealth.HEALTHY;
         var timeout =
-                request instanceof PeerRequest.Echo
+                request instanceof PeerRequest.Echo || request instanceof PeerRequest.Connect
                         ? TIMEOUT.multipliedBy(4)
                         : healthy ? TIMEOUT.multipliedBy(2) : TIMEOUT;
         // A query may have to reconnect, and its segments may be lost.

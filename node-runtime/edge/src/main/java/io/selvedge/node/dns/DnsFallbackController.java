@@ -11,6 +11,7 @@ import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.service.DnsFallbackPlan;
 import io.selvedge.plan.service.PodDnsPath;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
+import io.selvedge.socket.LoggingScheduler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.DatagramChannel;
@@ -55,10 +56,7 @@ public final class DnsFallbackController implements AutoCloseable {
     private final StatusRegistry statusRegistry;
     private final Consumer<String> audit;
     private final ScheduledThreadPoolExecutor worker =
-            new ScheduledThreadPoolExecutor(
-                    1,
-                    Thread.ofVirtual().name("dns-fallback").factory(),
-                    new ThreadPoolExecutor.DiscardPolicy());
+            new LoggingScheduler(Thread.ofVirtual().name("dns-fallback").factory());
     private final AtomicBoolean checkScheduled = new AtomicBoolean();
 
     /** The value of {@link System#nanoTime} when the local server first ran. */
@@ -89,6 +87,7 @@ public final class DnsFallbackController implements AutoCloseable {
         this.table = table;
         this.statusRegistry = statusRegistry;
         this.audit = audit;
+        worker.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
         worker.execute(settings.enabled() ? this::readPreviousState : this::removeTable);
     }
 

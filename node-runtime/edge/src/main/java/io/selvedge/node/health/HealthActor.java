@@ -127,6 +127,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
      *     response
      * @param probeFaster increases the probe rate briefly
      * @param busy reports whether the host is overloaded
+     * @param idle reports whether the pods of an edge send no traffic
      * @param hostChecks checks the traffic that the probes do not cover
      * @param core receives probe results and path MTUs for the node's core logic
      */
@@ -139,6 +140,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
             Consumer<Runnable> onSynRetransmit,
             Runnable probeFaster,
             BooleanSupplier busy,
+            BooleanSupplier idle,
             HostChecks hostChecks,
             Consumer<NodeInput> core,
             StatusRegistry statusRegistry) {}
@@ -161,6 +163,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private final DiagnosisQueue tasks;
     private final Map<ProberKey, Prober> probers = new HashMap<>();
     private final PathMtus pathMtus;
+    private final ClusterMtuMonitor clusterMtus;
     private final TcpUdpProbe tcpUdpProbe = new TcpUdpProbe();
     private final ProbeTargets probeTargets;
     private final HealthEvaluator evaluator;
@@ -195,6 +198,8 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         this.deps = deps;
         this.timers = timers;
         this.pathMtus = new PathMtus(deps.statusRegistry().flightRecorder()::hasTraffic);
+        this.clusterMtus =
+                new ClusterMtuMonitor(deps.host(), deps.statusRegistry(), deps.core(), deps.idle());
         this.probeTargets = new ProbeTargets(deps.host(), deps.pod());
         this.evaluator =
                 new HealthEvaluator(
@@ -393,7 +398,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         if (current == null) {
             return this;
         }
-        if (ticker.isSlow() && !isEvaluationDue()) {
+        if (ticker.isSlow() && !isEvaluationDue() && !clusterMtus.isDue(current)) {
             deps.hostChecks().tick(current);
             ticker.endTick(canChecksWait());
             return this;
@@ -424,6 +429,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
             deps.statusRegistry().flightRecorder().observe(health);
         }
         pathMtus.retain(healths.keySet());
+        clusterMtus.request(current, tasks);
         requestTcpUdpCheck(current);
         requestDiagnosis(current);
         tasks.endRound(healths.size());

@@ -6,16 +6,18 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.hostport.HostPortRestorer;
 import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.driver.nft.LegacyIptables;
+import io.selvedge.driver.pods.AddressLeases;
+import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.OwnHealth;
 import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.Signer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
@@ -23,8 +25,8 @@ import java.util.stream.Stream;
 
 /**
  * Runs the checks for the traffic that tunnel probes do not cover: egress, hostPorts, gossip, the
- * path from a cloud agent to the edges, and the path from a connector to the API servers. Each
- * check blocks on its own thread, so a slow check delays no other check. {@link #tick} must be
+ * paths to the edges and the API servers, and what new pods and connections need from the host.
+ * Each check blocks on its own thread, so a slow check delays no other check. {@link #tick} must be
  * called from one thread, about once per second unless the checks are idle.
  */
 public final class HostChecks implements AutoCloseable {
@@ -50,7 +52,6 @@ public final class HostChecks implements AutoCloseable {
      * @param foreignRules a counter of the firewall and routing rule changes by other programs
      * @param network a counter of the changes to devices, addresses, routes and sysctls
      * @param portConnections a counter of the quota notifications of {@link NftBlockedPorts}
-     * @param disabled the fault names of the checks that must not run
      */
     public record Dependencies(
             CommandRunner host,
@@ -60,7 +61,8 @@ public final class HostChecks implements AutoCloseable {
             LongSupplier portConnections,
             HostPortRestorer hostPorts,
             Signer signer,
-            Set<String> disabled,
+            boolean edge,
+            NodeSettings settings,
             StatusRegistry statusRegistry) {}
 
     public HostChecks(Dependencies deps) {
@@ -75,7 +77,7 @@ public final class HostChecks implements AutoCloseable {
                         status,
                         MonotonicClock::nowMillis);
         add("egress", new EgressCheck(deps.host(), deps.pod(), firewall, deps.network()));
-        add("host-ports", new HostPortRuleCheck(deps.hostPorts(), firewall));
+        add("host-ports", new HostPortRuleCheck(deps.hostPorts(), firewall, status.warnings()));
         add(
                 "published-ports",
                 new PublishedPortCheck(
@@ -91,6 +93,18 @@ public final class HostChecks implements AutoCloseable {
                 new EdgePathCheck(
                         new SocketPinger(deps.host()), status, notices::relayFault, firewall));
         add("forwarding", new PodForwardingCheck(deps.host(), firewall, MonotonicClock::nowMillis));
+        var settings = deps.settings();
+        var services = settings.services();
+        var leases = settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK);
+        add("conntrack", new ConntrackCheck(services.enabled()));
+        add("cni-runtime", new CniRuntimeCheck(settings, services.runtimes()));
+        add("multus", new MultusCheck(settings.cniConfDir(), deps.edge()), status.warnings());
+        add(
+                PodAddressCheck.COMPONENT,
+                new PodAddressCheck(
+                        leases,
+                        new AddressLeases(leases, services.runtimes(), services.cniResults()),
+                        status));
     }
 
     private void add(String component, HostCheck check) {
@@ -98,7 +112,7 @@ public final class HostChecks implements AutoCloseable {
     }
 
     private void add(String component, HostCheck check, ActiveFaults results) {
-        if (!deps.disabled().contains(component)) {
+        if (!deps.settings().disabledChecks().contains(component)) {
             runners.add(
                     new HostCheckRunner(
                             component,

@@ -3,6 +3,7 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.hostport.HostPortRestorer;
+import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
 import java.util.List;
@@ -12,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Restores the rules of hostPorts after firewall changes, and reports the pods for which it fails.
  */
-record HostPortRuleCheck(HostPortRestorer restorer, LongSupplier firewall) implements HostCheck {
+record HostPortRuleCheck(HostPortRestorer restorer, LongSupplier firewall, ActiveFaults warnings)
+        implements HostCheck {
 
     @Override
     public Object inputs(Plan plan) {
@@ -21,6 +23,7 @@ record HostPortRuleCheck(HostPortRestorer restorer, LongSupplier firewall) imple
 
     @Override
     public @Nullable String run(Plan plan) throws IOException {
+        warnings.set("host-ports", plan.cni().isEmpty() ? null : restorer.missingPrograms());
         return plan.cni().isEmpty() ? null : restorer.restore();
     }
 }

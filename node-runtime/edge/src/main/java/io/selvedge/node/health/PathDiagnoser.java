@@ -6,6 +6,7 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.icmp.EchoFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
 import io.selvedge.driver.icmp.SocketPinger;
+import io.selvedge.driver.ip.ConntrackTable;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.Drop;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
@@ -31,6 +32,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -51,13 +53,6 @@ final class PathDiagnoser {
 
     /** Matches the line number of each failed command in the error output of {@code ip -batch}. */
     private static final Pattern FAILED_COMMAND = Pattern.compile("Command failed -:(\\d+)");
-
-    private static final List<String> CONNTRACK =
-            List.of(
-                    "sysctl",
-                    "-n",
-                    "net.netfilter.nf_conntrack_count",
-                    "net.netfilter.nf_conntrack_max");
 
     private final CommandRunner host;
     private final NftPacketTracer trace;
@@ -482,14 +477,16 @@ final class PathDiagnoser {
                                     trail.dropped(),
                                     trail.dropped().allowCommand(sender, receiver)));
         }
-        var connections = conntrackUsageIfFull(host.attempt(Map.of(), "", CONNTRACK).stdout());
-        if (connections != null) {
+        var connections =
+                host.call(() -> Optional.ofNullable(ConntrackTable.read()))
+                        .filter(table -> table.exceeds(90));
+        if (connections.isPresent()) {
             return new Fault(
                     Step.NODE,
-                    ("the conntrack table on this host is full (%s entries), so new"
+                    ("the conntrack table on this host is full (the limit is %d entries), so new"
                                     + " connections are dropped; increase"
                                     + " net.netfilter.nf_conntrack_max")
-                            .formatted(connections));
+                            .formatted(connections.get().limit()));
         }
         var legacy = trail.forwarded() ? legacyTables(flow.from().isV6()) : "";
         if (!legacy.isEmpty()) {
@@ -516,17 +513,6 @@ final class PathDiagnoser {
         var line = new ArrayList<>(probeTarget.from().commands().prefix());
         line.add(probeTarget.outbound().routeGet(null));
         return String.join(" ", line);
-    }
-
-    /**
-     * Returns the conntrack usage as "count of maximum" if the table is at least 90% full,
-     * otherwise null.
-     */
-    static @Nullable String conntrackUsageIfFull(String sysctls) {
-        var values = sysctls.lines().map(String::strip).map(Long::valueOf).toList();
-        return values.size() == 2 && values.getFirst() >= values.getLast() * 9 / 10
-                ? "%d of %d".formatted(values.getFirst(), values.getLast())
-                : null;
     }
 
     /**

@@ -106,6 +106,11 @@ final class PathMtus {
         return changed;
     }
 
+    /** Returns the MTU of a tunnel in bytes, or 0 if it passes full-size packets. */
+    int tunnelMtu(String peer) {
+        return resultFor(peer).tunnel();
+    }
+
     private Result resultFor(String peer) {
         var known = measurements.get(peer);
         return known == null ? UNRESTRICTED : known.result();
@@ -129,7 +134,7 @@ final class PathMtus {
 
     /** Returns a fault if the path MTU is lower than the tunnel device's MTU, otherwise null. */
     @Nullable Fault tunnelFault(String peer) {
-        int mtu = resultFor(peer).tunnel();
+        int mtu = tunnelMtu(peer);
         return mtu == 0
                 ? null
                 : new Fault(

@@ -6,6 +6,8 @@ import io.selvedge.driver.icmp.EchoFormat;
 import io.selvedge.driver.icmp.IcmpPinger.Echo;
 import io.selvedge.driver.icmp.IcmpPinger.Series;
 import io.selvedge.driver.icmp.SocketPinger;
+import io.selvedge.model.ClusterAdmission;
+import io.selvedge.paths.PathEstimator;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
@@ -63,7 +65,7 @@ final class PmtuSearch {
      * Measures the MTU between two nodes and then between their pod networks.
      *
      * @param nodes the fabric addresses of the two nodes. They are tested with fragmentation
-     *     disabled, over a probe route that has no MTU limit of its own.
+     *     disabled.
      * @param podTargets the pod addresses. They are tested with fragmentation allowed, so that only
      *     real packet loss is detected.
      */
@@ -78,6 +80,42 @@ final class PmtuSearch {
             }
         }
         return new Result(tunnel, 0);
+    }
+
+    /** Measures the MTU of a tunnel whose round-trip time and loss are not known yet. */
+    static Result ofTunnel(ProbeTarget ends) throws IOException {
+        if (new PmtuSearch(PathQuality.UNKNOWN).passes(ends, FULL_SIZE, true, 1)) {
+            return new Result(0, 0);
+        }
+        var format =
+                new EchoFormat(
+                        ends.from().source(), tos(ends), EchoFormat.USUAL_PAYLOAD_BYTES, false);
+        var estimator = new PathEstimator();
+        var echoes =
+                new SocketPinger(ends.from().commands())
+                        .send(
+                                new Series(
+                                        format,
+                                        List.of(ends.target()),
+                                        20,
+                                        50,
+                                        PathQuality.STALL_MILLIS));
+        echoes.stream()
+                .filter(Echo::isAnswered)
+                .forEach(echo -> estimator.addSample(echo.millis()));
+        double loss =
+                echoes.stream().filter(echo -> !echo.isAnswered()).count() / (double) echoes.size();
+        return loss == 1
+                ? new Result(NONE, 0)
+                : new PmtuSearch(new PathQuality(0, estimator.timeoutMillis(), loss, 0))
+                        .of(ends, List.of());
+    }
+
+    /**
+     * Returns the TOS that selects the tunnel. For a remote connector, it would select the relay.
+     */
+    private static int tos(ProbeTarget ends) {
+        return ClusterAdmission.CONTROL_RANGE.contains(ends.target()) ? 0 : IpResource.PROBE_TOS;
     }
 
     private static int largest(SizeTest test) throws IOException {
@@ -109,7 +147,7 @@ final class PmtuSearch {
         var format =
                 new EchoFormat(
                         probe.from().source(),
-                        betweenNodes ? IpResource.PROBE_TOS : 0,
+                        betweenNodes ? tos(probe) : 0,
                         size - (probe.target().isV6() ? HEADERS_V6 : HEADERS),
                         betweenNodes);
         var pinger = new SocketPinger(probe.from().commands());

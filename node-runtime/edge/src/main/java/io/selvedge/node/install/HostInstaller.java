@@ -109,7 +109,9 @@ public final class HostInstaller {
                 new CniDriver(
                         settings.cniConfDir(),
                         settings.cniIpamDir(),
-                        settings.services().cniBinDir()));
+                        settings.services().cniBinDir(),
+                        settings.services().cniPluginSource(),
+                        () -> {}));
         for (var bridge : bridges(host)) {
             if (toFabEdge) {
                 host.run("", "ip", "link", "set", "dev", bridge, "alias", "");

@@ -3,6 +3,7 @@
 package io.selvedge.node.install;
 
 import io.selvedge.disk.AtomicFile;
+import io.selvedge.driver.ip.ConntrackTable;
 import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
@@ -61,7 +62,11 @@ public record SysctlBackup(Path dataDir) {
 
     private void write(String bridge) throws IOException {
         var settings = new ArrayList<Path>();
-        Stream.of(HostNetworkSettings.sysctls(), INDIRECT_SYSCTLS, IpDriver.settingsOf(bridge))
+        Stream.of(
+                        HostNetworkSettings.sysctls(),
+                        INDIRECT_SYSCTLS,
+                        ConntrackTable.SETTINGS.keySet(),
+                        IpDriver.settingsOf(bridge))
                 .flatMap(Collection::stream)
                 .forEach(name -> settings.add(PROC_SYS.resolve(name.replace('.', '/'))));
         if (Files.isDirectory(DEVICES_V6)) {
@@ -95,11 +100,15 @@ public record SysctlBackup(Path dataDir) {
     }
 
     /**
-     * Returns whether another program has set an {@code accept_ra} sysctl. The node agent only ever
-     * sets it to 2.
+     * Returns whether another program has set a sysctl of which the node agent sets only one value.
      */
     private static boolean isForeignValue(Path setting, String value) {
-        return setting.endsWith("accept_ra") && !value.equals("2");
+        var own =
+                ConntrackTable.SETTINGS.get(
+                        PROC_SYS.relativize(setting).toString().replace('/', '.'));
+        return own != null
+                ? !value.equals(own.toString())
+                : setting.endsWith("accept_ra") && !value.equals("2");
     }
 
     private static @Nullable String value(Path setting) throws IOException {

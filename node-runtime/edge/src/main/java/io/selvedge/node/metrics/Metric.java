@@ -57,6 +57,12 @@ enum Metric {
             "Number of packets dropped because the source may not talk to the destination",
             "from",
             "to"),
+    CONNTRACK_ENTRIES(Type.GAUGE, "Number of entries in the host's connection tracking table"),
+    CONNTRACK_ENTRIES_LIMIT(Type.GAUGE, "Size of the host's connection tracking table"),
+    POD_ADDRESSES(
+            Type.GAUGE,
+            "Number of used and free pod addresses, in the IP family that has the fewest free",
+            "state"),
     OPERATIONS_TOTAL(
             Type.COUNTER,
             "Number of resources added to or removed from the host, by driver",

@@ -7,6 +7,7 @@ import io.selvedge.dns.resolve.DnsCounters;
 import io.selvedge.dns.resolve.DnsResponseSource;
 import io.selvedge.dns.resolve.UpstreamServers;
 import io.selvedge.dns.server.ResolvConfReader;
+import io.selvedge.driver.ip.ConntrackTable;
 import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.model.Cidr;
@@ -28,6 +29,7 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -144,6 +146,13 @@ public record NodeMetrics(
         if (dropped.getOrDefault("pair", NONE).packets() > 0) {
             deniedPackets().forEach((pair, packets) -> text.add(packets, pair.from(), pair.to()));
         }
+        var conntrack = Optional.ofNullable(ConntrackTable.read());
+        text.family(Metric.CONNTRACK_ENTRIES);
+        conntrack.ifPresent(table -> text.add(table.entries()));
+        text.family(Metric.CONNTRACK_ENTRIES_LIMIT);
+        conntrack.ifPresent(table -> text.add(table.limit()));
+        text.family(Metric.POD_ADDRESSES);
+        statusRegistry.podAddresses().forEach((state, count) -> text.add(count, state));
         text.family(Metric.OPERATIONS_TOTAL);
         ledger.entries().forEach((driver, entry) -> text.add(entry.count(), driver));
     }

@@ -239,6 +239,7 @@ public final class PathController implements AutoCloseable {
      */
     public void setPathMtu(IpAddress peer, int mtu) {
         logic.setPathMtu(peer, mtu);
+        clusters.setPathMtu(peer, mtu);
     }
 
     /** Records the result of a health probe to the pod network behind a connector. */

@@ -24,6 +24,7 @@ import io.selvedge.plan.policy.PodResolver;
 import io.selvedge.plan.policy.PolicyChange;
 import io.selvedge.plan.policy.PolicyCompiler;
 import io.selvedge.plan.policy.PolicyInputs;
+import io.selvedge.plan.policy.SubstitutionFinder;
 import io.selvedge.plan.service.RunningPod;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.trust.View;
@@ -95,6 +96,7 @@ public final class PolicyController {
 
     private final Dependencies deps;
     private final PortTracker tracker;
+    private final SubstitutionFinder substitutions = new SubstitutionFinder();
 
     /** The ports that are open, or that open with the next transaction. */
     private final Set<String> open = new HashSet<>();
@@ -494,7 +496,8 @@ public final class PolicyController {
                         attachments.stream()
                                 .filter(pod -> open.contains(pod.hostInterface()))
                                 .toList(),
-                        runningPods);
+                        runningPods,
+                        substitutions.find(update.view(), update.plan(), update.services()));
         var change = compiler.update(inputs);
         boolean drifted = synced && now >= checkAt && !deps.table().isUntouched();
         if (!synced || drifted || !tryApply(change)) {

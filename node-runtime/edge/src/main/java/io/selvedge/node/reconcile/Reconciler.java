@@ -9,9 +9,15 @@ import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,23 +37,34 @@ public final class Reconciler {
     /** The maximum number of resource keys in a log line. */
     private static final int LOGGED_MAX = 100;
 
+    private static final Duration REPAIR_WINDOW = Duration.ofMinutes(5);
+    private static final int REPAIRS_BEFORE_WARNING = 5;
+
     private final List<ReconcileStage<?>> stages;
     private final DriverOperationCounter ledger;
     private final ActiveFaults faults;
+    private final ActiveFaults warnings;
     private final Heartbeats heartbeats;
     private final InstantSource clock;
+
+    /** The recent repairs of each stage, oldest first. */
+    private final Map<String, Deque<Repair>> repairs = new HashMap<>();
+
+    private record Repair(String resource, Instant at) {}
 
     /** Creates a reconciler that runs the stages in the given order. */
     public Reconciler(
             List<ReconcileStage<?>> stages,
             DriverOperationCounter ledger,
             ActiveFaults faults,
+            ActiveFaults warnings,
             Heartbeats heartbeats,
             InstantSource clock) {
         this.heartbeats = heartbeats;
         this.stages = List.copyOf(stages);
         this.ledger = ledger;
         this.faults = faults;
+        this.warnings = warnings;
         this.clock = clock;
         this.stages.forEach(stage -> ledger.register(stage.driver().name()));
     }
@@ -113,6 +130,7 @@ public final class Reconciler {
         var driver = stage.driver();
         var diff = HostResourceDiff.between(driver.observe(), stage.desired().apply(plan));
         if (diff.isEmpty()) {
+            warnOfRepeatedRepairs(stage.name(), null);
             return;
         }
         var cause = (drift ? DriverOperationCounter.DRIFT_PREFIX : "") + cause(diff, plan);
@@ -125,6 +143,34 @@ public final class Reconciler {
                 .log("reconcile");
         ledger.add(driver.name(), diff.size(), cause, clock.instant());
         driver.apply(diff);
+        if (drift) {
+            warnOfRepeatedRepairs(
+                    stage.name(),
+                    diff.add().isEmpty()
+                            ? diff.remove().first()
+                            : diff.add().getFirst().resource().key());
+        }
+    }
+
+    /**
+     * Records the repair of a resource, if there was one, and warns if another program fights it.
+     */
+    private void warnOfRepeatedRepairs(String stage, @Nullable String resource) {
+        var recent = repairs.computeIfAbsent(stage, _ -> new ArrayDeque<>());
+        var now = clock.instant();
+        recent.removeIf(
+                each -> Duration.between(each.at(), now).abs().compareTo(REPAIR_WINDOW) > 0);
+        if (resource != null) {
+            recent.add(new Repair(resource, now));
+        }
+        var last = recent.isEmpty() ? "" : recent.getLast().resource();
+        long count = recent.stream().filter(each -> each.resource().equals(last)).count();
+        warnings.set(
+                stage + "-repairs",
+                count < REPAIRS_BEFORE_WARNING
+                        ? null
+                        : "another program keeps changing '%s', which Selvedge then restores; find that program, and exclude the resource from it"
+                                .formatted(last));
     }
 
     private static <R extends HostResource> String cause(HostResourceDiff<R> diff, Plan plan) {

@@ -5,6 +5,7 @@ package io.selvedge.node.settings;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigValueFactory;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Role;
 import io.selvedge.plan.HostNetworkSettings;
@@ -146,6 +147,11 @@ public record NodeSettings(
         return port(all, "stun-port");
     }
 
+    /** Returns a copy in which one setting, such as {@code cni.bin-dir}, has another path. */
+    public NodeSettings with(String setting, Path value) {
+        return of(all.withValue(setting, ConfigValueFactory.fromAnyRef(value.toString())));
+    }
+
     public ServiceSettings services() {
         return ServiceSettings.of(all);
     }
@@ -163,11 +169,16 @@ public record NodeSettings(
     private static Set<String> disabledChecks(Config config) {
         var known =
                 List.of(
+                        "api-server",
                         "cloud-cni",
+                        "cni-runtime",
+                        "conntrack",
                         "edges",
                         "egress",
                         "forwarding",
                         "host-ports",
+                        "multus",
+                        "pod-addresses",
                         "published-ports",
                         "replication");
         var names =

@@ -43,6 +43,15 @@ public final class ActiveFaults {
         }
     }
 
+    /** Raises the fault of a component, or clears it if the message is null. */
+    public void set(String component, @Nullable String message) {
+        if (message == null) {
+            clear(component);
+        } else {
+            raise(component, message);
+        }
+    }
+
     /** Clears the fault of a component, if it has one. */
     public void clear(String component) {
         var message = active.remove(component);

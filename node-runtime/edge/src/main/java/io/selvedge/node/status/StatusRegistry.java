@@ -166,6 +166,8 @@ public final class StatusRegistry {
      */
     public static final String GRANT_FAULT = "grant";
 
+    private volatile SortedMap<String, Long> podAddresses = Collections.emptySortedMap();
+
     private static final Replication EMPTY =
             new Replication(
                     null, new TreeMap<>(), false, false, new TreeMap<>(), GossipStats.EMPTY);
@@ -276,6 +278,17 @@ public final class StatusRegistry {
 
     public void publish(List<UplinkState> snapshot) {
         uplinks = List.copyOf(snapshot);
+    }
+
+    /** Returns the numbers of "used" and "free" pod addresses, or nothing if they are unknown. */
+    public SortedMap<String, Long> podAddresses() {
+        return podAddresses;
+    }
+
+    public void setPodAddresses(long used, long free) {
+        podAddresses =
+                Collections.unmodifiableSortedMap(
+                        new TreeMap<>(Map.of("used", used, "free", free)));
     }
 
     public FloodDetector floodDetector() {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.selvedge.driver.PortTester;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.JsonSchemas;
@@ -262,6 +263,7 @@ class DiagnosticsServiceTest {
                         new ChangeLog(System::nanoTime),
                         (_, _, _) -> new CompletableFuture<>(),
                         (_, _, _, _) -> List.of(),
+                        (_, _, _, _, _) -> PortTester.Result.NO_REPLY,
                         _ -> Optional.empty(),
                         List::of);
         assertThat(
@@ -304,6 +306,7 @@ class DiagnosticsServiceTest {
                                 CompletableFuture.failedStage(
                                         new IllegalStateException("it is starting")),
                         (_, _, _, _) -> List.of(),
+                        (_, _, _, _, _) -> PortTester.Result.NO_REPLY,
                         _ -> Optional.empty(),
                         List::of);
         assertThat(parse(starting.answer(List.of("checks"))).at("/body/nodes/1/problem"))
@@ -425,6 +428,7 @@ class DiagnosticsServiceTest {
                             echoRequests.add(source + " " + to + " " + count);
                             return unresponsivePods.contains(to.toString()) ? LOST : echoes;
                         },
+                        (_, _, _, _, _) -> PortTester.Result.NO_REPLY,
                         name -> Optional.of(name).filter("edge5"::equals).map(_ -> "revoked"),
                         List::of);
         running.put(fabric.address(node), diagnostics::answerRemote);

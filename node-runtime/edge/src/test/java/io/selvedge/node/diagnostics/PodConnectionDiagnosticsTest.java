@@ -9,6 +9,7 @@ import io.selvedge.cli.node.ExplainCommand;
 import io.selvedge.cli.node.WhyNotCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.FabricQueryClient;
+import io.selvedge.driver.PortTester;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.Intent;
@@ -498,6 +499,7 @@ class PodConnectionDiagnosticsTest {
                 },
                 // The policy drops pings to the database pod.
                 (_, to, _, _) -> List.of(to.toString().equals("10.244.2.5") ? -1.0 : 1.0),
+                (_, _, _, _, _) -> PortTester.Result.NO_REPLY,
                 _ -> Optional.empty(),
                 List::of);
     }

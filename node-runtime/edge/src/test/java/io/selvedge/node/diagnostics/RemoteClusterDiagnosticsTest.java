@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.driver.PortTester;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.IpAddress;
@@ -42,6 +43,7 @@ class RemoteClusterDiagnosticsTest {
     private final Map<String, ClusterPath> paths = new TreeMap<>();
     private final List<String> pinged = new ArrayList<>();
     private double roundTrip = 1;
+    private PortTester.Result portResult = PortTester.Result.ANSWERED;
 
     RemoteClusterDiagnosticsTest() {
         route("shanghai", ClusterRoutes.State.DIRECT);
@@ -267,7 +269,25 @@ class RemoteClusterDiagnosticsTest {
                     pinged.add(to.toString());
                     return List.of(roundTrip);
                 },
+                (_, to, tcp, port, _) -> {
+                    pinged.add((tcp ? "tcp " : "udp ") + to + " " + port);
+                    return portResult;
+                },
                 _ -> Optional.empty(),
                 List::of);
+    }
+
+    @Test
+    void testsPortOfRemotePodInsteadOfPing() throws IOException {
+        roundTrip = -1;
+        assertThat(explain("edge1", "10.101.1.7:8080").object("broken")).isNull();
+        assertThat(pinged).containsExactly("tcp 10.101.1.7 8080");
+
+        portResult = PortTester.Result.REFUSED;
+        assertThat(broken("edge1", "10.101.1.7:8080")).contains("refuses connections");
+        portResult = PortTester.Result.NO_REPLY;
+        assertThat(broken("edge1", "10.101.1.7:8080"))
+                .contains("does not answer", "network policies of cluster shanghai");
+        assertThat(explain("edge1", "10.101.1.7:53/udp").object("broken")).isNull();
     }
 }

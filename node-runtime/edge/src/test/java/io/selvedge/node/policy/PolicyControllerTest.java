@@ -29,6 +29,7 @@ import io.selvedge.plan.policy.PolicyResource.OpenPort;
 import io.selvedge.plan.service.RunningPod;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
+import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -437,7 +438,9 @@ class PolicyControllerTest {
 
     private void send() {
         var policies = new TrustedPolicies(snapshot, updating, Map.copyOf(nodePods), addresses);
-        controller.update(new NodeEffect.UpdatePolicies(policies, VIEW, PLAN), millis * 1_000_000);
+        controller.update(
+                new NodeEffect.UpdatePolicies(policies, VIEW, PLAN, TrustedServices.NONE),
+                millis * 1_000_000);
     }
 
     private void deliver() {

@@ -99,6 +99,7 @@ class ReconcileActorTest {
                         List.of(stage),
                         new DriverOperationCounter(),
                         statusRegistry.faults(),
+                        statusRegistry.warnings(),
                         statusRegistry.heartbeats(),
                         InstantSource.system());
         var behavior = ReconcileActor.create(reconciler, statusRegistry, core.ref()::tell);

@@ -32,6 +32,7 @@ class ReconcilerTest {
     private final MemoryDriver<Conflist> cni = new MemoryDriver<>("cni");
     private final DriverOperationCounter ledger = new DriverOperationCounter();
     private final ActiveFaults faults = new ActiveFaults();
+    private final ActiveFaults warnings = new ActiveFaults();
     private final AtomicLong nanos = new AtomicLong();
     private final Heartbeats heartbeats = new Heartbeats(nanos::get);
     private final Plan plan = new SmallFabric("127.0.81.0/24", 2).plan(1);
@@ -43,6 +44,7 @@ class ReconcilerTest {
                             ReconcileStage.dependent("cni", cni, Plan::cni)),
                     ledger,
                     faults,
+                    warnings,
                     heartbeats,
                     InstantSource.fixed(Instant.EPOCH));
 
@@ -96,6 +98,7 @@ class ReconcilerTest {
                                 ReconcileStage.dependent("cni", cni, Plan::cni)),
                         ledger,
                         faults,
+                        warnings,
                         heartbeats,
                         InstantSource.fixed(Instant.EPOCH));
         assertThat(both.reconcile(plan, false)).isFalse();
@@ -120,6 +123,7 @@ class ReconcilerTest {
                                         })),
                         ledger,
                         faults,
+                        warnings,
                         heartbeats,
                         InstantSource.fixed(Instant.EPOCH));
         assertThat(hanging.reconcile(plan, false)).isTrue();

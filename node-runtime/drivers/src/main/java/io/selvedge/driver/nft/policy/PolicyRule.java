@@ -8,6 +8,7 @@ import io.selvedge.model.Digests;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.plan.policy.PolicyResource.Side;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.HexFormat;
 import java.util.List;
 
@@ -25,13 +26,16 @@ record PolicyRule(String comment, Bytes expressions) {
     private static final int VERDICT_REGISTER = 0;
     private static final int FIRST_REGISTER = 8;
     private static final int EQUAL = 0;
+    private static final int NOT_EQUAL = 1;
     private static final int AT_MOST = 3;
     private static final int AT_LEAST = 5;
     private static final int META_L4PROTO = 16;
+    private static final int CT_STATUS = 2;
     private static final int CT_PROTOCOL = 10;
     private static final int CT_SOURCE_PORT = 11;
     private static final int CT_SOURCE_IPV4 = 19;
     private static final int CT_SOURCE_IPV6 = 21;
+    private static final int STATUS_DNAT = 0x20;
     private static final int ORIGINAL = 0;
     private static final int REPLY = 1;
 
@@ -69,6 +73,21 @@ record PolicyRule(String comment, Bytes expressions) {
         return rule -> {
             loadAddress(rule, side, v6);
             lookUp(rule, set, negated);
+        };
+    }
+
+    /** Encodes {@code ct status dnat}. */
+    static Condition translated() {
+        var mask =
+                ByteBuffer.allocate(4).order(ByteOrder.nativeOrder()).putInt(STATUS_DNAT).array();
+        return rule -> {
+            expression(rule, "ct").number(1, FIRST_REGISTER).number(2, CT_STATUS).end().end();
+            expression(rule, "bitwise")
+                    .number(1, FIRST_REGISTER)
+                    .number(2, FIRST_REGISTER)
+                    .number(3, mask.length);
+            rule.begin(4).put(1, mask).end().begin(5).put(1, new byte[4]).end().end().end();
+            compare(rule, NOT_EQUAL, new byte[4]);
         };
     }
 

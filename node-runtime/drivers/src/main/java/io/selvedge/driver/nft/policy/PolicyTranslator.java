@@ -369,6 +369,7 @@ final class PolicyTranslator {
             }
             case Match.PortRange(var protocol, int first, int last) ->
                     List.of(PolicyRule.portRange(protocol, first, last));
+            case Match.Translated() -> List.of(PolicyRule.translated());
             case Match.PortSet(var set) -> {
                 var name = declare(SetType.PORTS.nftName(set, v6), sets);
                 yield Stream.of(TransportProtocol.values())

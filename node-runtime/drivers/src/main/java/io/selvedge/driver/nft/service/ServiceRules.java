@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft.service;
 
+import io.selvedge.driver.nft.NftScript;
 import io.selvedge.driver.nft.service.NftServiceElement.Flag;
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.HostNetworkSettings;
@@ -356,11 +357,19 @@ record ServiceRules(
         var clusterIp = "IP daddr RANGES goto refuse_cluster_ip";
         var external =
                 perFamily("ct state new " + flagged(Flag.EXTERNAL) + " jump refuse_external");
-        for (var hook : List.of("forward", "output")) {
-            chains.put(
-                    "refuse_" + hook,
-                    lines(List.of(hook("filter", hook, -10)), perFamily(clusterIp), external));
-        }
+        // An invalid segment is not masqueraded, so it would leave the host with its pod's address.
+        var invalid =
+                "meta l4proto tcp ct state invalid iifname %s oifname != %1$s oifname != %s drop"
+                        .formatted(bridge(), tunnels());
+        chains.put(
+                "refuse_forward",
+                lines(
+                        List.of(hook("filter", "forward", -10), invalid),
+                        perFamily(clusterIp),
+                        external));
+        chains.put(
+                "refuse_output",
+                lines(List.of(hook("filter", "output", -10)), perFamily(clusterIp), external));
         chains.put(
                 "refuse_input",
                 lines(
@@ -386,29 +395,46 @@ record ServiceRules(
             var ranges = baseConfig.ranges().stream().filter(cidr -> cidr.isV6() == v6).toList();
             if (!ranges.isEmpty()) {
                 lines.add(
-                        line.replaceAll("(@[a-z_]+)N", v6 ? "$16" : "$14")
-                                .replaceAll(
-                                        "SHORT\\((.*?)\\)",
-                                        v6 ? "jhash $1 mod 4294967295 seed 1" : "$1")
-                                .replace("IP", v6 ? "ip6" : "ip")
-                                .replace("PROTOCOL", v6 ? "ip6 nexthdr" : "ip protocol")
-                                .replace("FAMILY", v6 ? "meta nfproto ipv6" : "meta nfproto ipv4")
-                                .replace("NONE", v6 ? "::" : "0.0.0.0")
-                                .replace(
-                                        "HIGHEST",
-                                        v6 ? "ffff:".repeat(7) + "ffff" : "255.255.255.255")
-                                .replace("GATEWAY", gateway.toString())
-                                .replace("RANGES", anonymousSet(ranges.stream()))
-                                .replace(
-                                        "OWN_CLUSTER",
-                                        anonymousSet(
-                                                baseConfig.ownCluster().stream()
-                                                        .filter(cidr -> cidr.isV6() == v6)))
-                                .replace(
-                                        "PODS",
-                                        anonymousSet(
-                                                Cidr.merged(baseConfig.pods()).stream()
-                                                        .filter(cidr -> cidr.isV6() == v6))));
+                        NftScript.replaceOutsideQuotes(
+                                line,
+                                text ->
+                                        text.replaceAll("(@[a-z_]+)N", v6 ? "$16" : "$14")
+                                                .replaceAll(
+                                                        "SHORT\\((.*?)\\)",
+                                                        v6
+                                                                ? "jhash $1 mod 4294967295 seed 1"
+                                                                : "$1")
+                                                .replace("IP", v6 ? "ip6" : "ip")
+                                                .replace(
+                                                        "PROTOCOL",
+                                                        v6 ? "ip6 nexthdr" : "ip protocol")
+                                                .replace(
+                                                        "FAMILY",
+                                                        v6
+                                                                ? "meta nfproto ipv6"
+                                                                : "meta nfproto ipv4")
+                                                .replace("NONE", v6 ? "::" : "0.0.0.0")
+                                                .replace(
+                                                        "HIGHEST",
+                                                        v6
+                                                                ? "ffff:".repeat(7) + "ffff"
+                                                                : "255.255.255.255")
+                                                .replace("GATEWAY", gateway.toString())
+                                                .replace("RANGES", anonymousSet(ranges.stream()))
+                                                .replace(
+                                                        "OWN_CLUSTER",
+                                                        anonymousSet(
+                                                                baseConfig.ownCluster().stream()
+                                                                        .filter(cidr ->
+                                                                                cidr.isV6() == v6)))
+                                                .replace(
+                                                        "PODS",
+                                                        anonymousSet(
+                                                                Cidr.merged(baseConfig.pods())
+                                                                        .stream()
+                                                                        .filter(cidr ->
+                                                                                cidr.isV6()
+                                                                                        == v6)))));
             }
         }
         return lines;

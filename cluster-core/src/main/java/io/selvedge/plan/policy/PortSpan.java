@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.explain;
+package io.selvedge.plan.policy;
 
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.PodIdentity.NamedPort;

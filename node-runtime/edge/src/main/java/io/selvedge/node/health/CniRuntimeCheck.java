@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.health;
+
+import static io.selvedge.driver.pods.RuntimeNetworkStatus.isSame;
+import static io.selvedge.driver.pods.RuntimeNetworkStatus.under;
+
+import io.selvedge.driver.cni.CniDriver;
+import io.selvedge.driver.pods.RuntimeNetworkStatus;
+import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.plan.Plan;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports a container runtime that does not find Selvedge's conflist or its plugins.
+ *
+ * @param runtimes the sockets on which a runtime may listen
+ */
+record CniRuntimeCheck(NodeSettings settings, List<Path> runtimes) implements HostCheck {
+    @Override
+    public Object inputs(Plan plan) {
+        // A runtime reads its configuration when it starts, and then creates its socket again.
+        return Stream.concat(Stream.of(settings.cniConfDir()), runtimes.stream())
+                .map(each -> each.toFile().lastModified())
+                .toList();
+    }
+
+    @Override
+    public @Nullable String run(Plan plan) throws IOException {
+        var conflist = settings.cniConfDir().resolve(CniDriver.FILE);
+        var runtime =
+                plan.cni().isEmpty() || !Files.exists(conflist)
+                        ? null
+                        : RuntimeNetworkStatus.read(runtimes);
+        if (runtime == null) {
+            return null;
+        }
+        var root = settings.hostRoot();
+        var fix =
+                settings.all().getBoolean("cni.detect")
+                        ? "restart this node's Selvedge pod, or set the Helm values cni.confDir and cni.binDir to the runtime's directories"
+                        : "install the standard plugins, and set cni.conf-dir and cni.bin-dir to the runtime's directories";
+        if (runtime.confDir() != null
+                && !isSame(under(root, runtime.confDir()), settings.cniConfDir())) {
+            return "the container runtime reads its CNI configuration from %s, which lacks %s; %s"
+                    .formatted(runtime.confDir(), CniDriver.FILE, fix);
+        }
+        var missing =
+                CniDriver.requiredPlugins(conflist).stream()
+                        .filter(plugin ->
+                                runtime.binDirs().stream()
+                                        .noneMatch(each ->
+                                                Files.exists(
+                                                        under(root, each).resolve(plugin),
+                                                        LinkOption.NOFOLLOW_LINKS)))
+                        .toList();
+        if (!runtime.binDirs().isEmpty() && !missing.isEmpty()) {
+            return "no pod can start, because the container runtime loads CNI plugins from %s, where %s are missing; %s"
+                    .formatted(runtime.binDirs(), missing, fix);
+        }
+        return runtime.problem() == null
+                ? null
+                : "the container runtime has no pod network (%s); %s"
+                        .formatted(runtime.problem(), fix);
+    }
+}

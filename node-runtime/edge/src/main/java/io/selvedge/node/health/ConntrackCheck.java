@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.health;
+
+import io.selvedge.driver.ip.ConntrackTable;
+import io.selvedge.plan.Plan;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Reports a full conntrack table, and tunes the table where Selvedge replaces kube-proxy. */
+final class ConntrackCheck implements HostCheck {
+    private final boolean proxiesServices;
+    private volatile boolean reported;
+
+    ConntrackCheck(boolean proxiesServices) {
+        this.proxiesServices = proxiesServices;
+    }
+
+    @Override
+    public Object inputs(Plan plan) {
+        return List.of(plan.cni().isEmpty(), isFull(ConntrackTable.read()));
+    }
+
+    /** A reported table must become emptier than the threshold, so that the fault does not flap. */
+    private boolean isFull(@Nullable ConntrackTable table) {
+        return table != null && table.exceeds(reported ? 80 : 90);
+    }
+
+    @Override
+    public @Nullable String run(Plan plan) throws IOException {
+        if (proxiesServices && !plan.cni().isEmpty()) {
+            ConntrackTable.tune();
+        }
+        var table = ConntrackTable.read();
+        reported = isFull(table);
+        return table == null || !reported
+                ? null
+                : "the conntrack table is %s (the limit is %d entries), so new connections %s dropped; find the source with 'conntrack -L', or increase net.netfilter.nf_conntrack_max"
+                        .formatted(
+                                table.exceeds(99) ? "full" : "nearly full",
+                                table.limit(),
+                                table.exceeds(99) ? "are" : "may be");
+    }
+
+    @Override
+    public boolean needsConfirmation() {
+        return false;
+    }
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.health;
+
+import io.selvedge.driver.cni.MultusConfig;
+import io.selvedge.plan.Plan;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/** Warns if Multus uses an outdated conflist, or makes the pods of an edge depend on the cloud. */
+record MultusCheck(Path confDir, boolean edge) implements HostCheck {
+    @Override
+    public Object inputs(Plan plan) {
+        return confDir.toFile().lastModified();
+    }
+
+    @Override
+    public @Nullable String run(Plan plan) throws IOException {
+        var multus =
+                plan.cni().isEmpty() || !Files.isDirectory(confDir)
+                        ? null
+                        : MultusConfig.find(confDir);
+        if (multus != null && multus.outdated()) {
+            return "%s contains an outdated copy of Selvedge's CNI configuration, which new pods get; restart the Multus pod on this node"
+                    .formatted(multus.file().getFileName());
+        }
+        return multus == null || !edge
+                ? null
+                : "Multus %s the API server whenever a pod starts, so pods may not start or restart while the cloud is unreachable or slow; remove Multus from this edge, or accept this by adding multus to disabled-checks"
+                        .formatted(multus.thin() ? "queries" : "may query");
+    }
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.health;
+
+import io.selvedge.driver.pods.AddressLeases;
+import io.selvedge.model.Cidr;
+import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.plan.Plan;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects leaked pod addresses and counts the others. It warns if a tenth or less is free, and
+ * reports a fault if none is.
+ */
+record PodAddressCheck(Path directory, AddressLeases leases, StatusRegistry status)
+        implements HostCheck {
+    static final String COMPONENT = "pod-addresses";
+
+    private static final String FIX =
+            "move pods to other nodes, or give this node a larger pod CIDR";
+
+    @Override
+    public Object inputs(Plan plan) {
+        return List.of(directory.toFile().lastModified(), plan.cni().keySet());
+    }
+
+    @Override
+    public @Nullable String run(Plan plan) throws IOException {
+        var planned = plan.cni().firstEntry();
+        if (planned == null) {
+            status.warnings().clear(COMPONENT);
+            return null;
+        }
+        var network = planned.getValue().resource();
+        var all = leases.collect(network.bridge(), MonotonicClock.nowMillis());
+        long used = 0;
+        long free = Long.MAX_VALUE;
+        for (boolean v6 : List.of(false, true)) {
+            var cidrs = network.podCidrs().stream().filter(cidr -> cidr.isV6() == v6).toList();
+            long leased =
+                    all.stream()
+                            .filter(lease ->
+                                    cidrs.stream().anyMatch(cidr -> cidr.contains(lease.address())))
+                            .count();
+            long left =
+                    Math.max(0, cidrs.stream().mapToLong(PodAddressCheck::capacity).sum() - leased);
+            if (!cidrs.isEmpty() && left < free) {
+                used = leased;
+                free = left;
+            }
+        }
+        status.setPodAddresses(used, free);
+        status.warnings()
+                .set(
+                        COMPONENT,
+                        free == 0 || 9 * free > used
+                                ? null
+                                : "only %d of %d pod addresses are free; %s"
+                                        .formatted(free, used + free, FIX));
+        return free > 0
+                ? null
+                : "all %d pod addresses are in use, so no further pod can start; %s"
+                        .formatted(used, FIX);
+    }
+
+    /** Returns the number of addresses after the gateway, and before the probe pod if it exists. */
+    private static long capacity(Cidr cidr) {
+        var probe = cidr.probeAddress();
+        return probe == null
+                ? (1L << (cidr.base().bits() - cidr.length())) - 3
+                : cidr.index(probe) - 2;
+    }
+
+    @Override
+    public long intervalMillis() {
+        return leases.hasOrphans() ? AddressLeases.GRACE_MILLIS / 4 : IDLE_INTERVAL_MILLIS;
+    }
+}
