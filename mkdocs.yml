@@ -49,6 +49,7 @@ nav:
       - how-to/install.md
       - how-to/install-with-helm.md
       - how-to/install-for-production.md
+      - how-to/container-runtimes.md
       - how-to/connect-clusters.md
       - how-to/export-a-service.md
       - how-to/connect-clusters-with-equal-cidrs.md

@@ -64,7 +64,7 @@ if is_in lab "${groups[@]}" || is_in kubernetes "${groups[@]}"; then # The defau
   packages+=(unbound prometheus ipset tayga "${kubelet_packages[@]}") archives=(cli node cloud questions)
 fi
 ! is_in lab "${groups[@]}" || packages+=(chromium chromium-driver fonts-inter) # for ConsoleIT
-[[ ,${only:-${full:+kubernetes}}, != *,kubernetes,* ]] || programs=(coredns kubelet kube-proxy helm3 helm4) # Single classes fetch their own.
+[[ ,${only:-${full:+kubernetes}}, != *,kubernetes,* ]] || programs=(coredns kubelet kube-proxy helm3 helm4 containerd multus) # Single classes fetch their own.
 install_packages
 
 staged='' # The tests of two modules start nodes from target/dist.

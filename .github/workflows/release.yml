@@ -26,7 +26,7 @@ jobs:
     needs: check-tag
     runs-on: ubuntu-24.04
     timeout-minutes: 60
-    # The images consist of Debian packages, and their build creates namespaces and mounts.
+    # The images consist mostly of Debian packages, and their build creates namespaces and mounts.
     container:
       image: debian:13
       options: --privileged --init
@@ -34,7 +34,7 @@ jobs:
       - name: Prepare the host
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends ca-certificates curl git qemu-user-static unzip
+          apt-get install -y --no-install-recommends ca-certificates curl git golang-go qemu-user-static unzip
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:

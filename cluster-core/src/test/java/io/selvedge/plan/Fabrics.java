@@ -301,7 +301,7 @@ public final class Fabrics {
         records.add(decoded(subject, writer, scope, payload, ++sequence));
     }
 
-    static DecodedRecord decoded(
+    public static DecodedRecord decoded(
             Subject subject, RecordPublicKey writer, Scope scope, Payload payload, long sequence) {
         return new DecodedRecord(
                 new RecordHeader(

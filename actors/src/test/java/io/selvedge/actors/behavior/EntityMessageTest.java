@@ -10,11 +10,15 @@ import akka.serialization.Serializers;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.behavior.EntityMessage.Order;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
+import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.ReportOrigin;
 import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.command.TunnelReport;
 import io.selvedge.actors.entity.EntityCommand;
+import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.serialization.EventExamples;
 import io.selvedge.actors.serialization.JournalJacksonModule;
@@ -31,6 +35,7 @@ import io.selvedge.wire.ReportMessage.Hello;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -75,6 +80,9 @@ class EntityMessageTest {
         return Stream.of(
                 new NodeCommand.Open(new Hello(Long.MIN_VALUE, 3), AT),
                 new NodeCommand.Take(new Batch(1, 2, 3, reports), AT),
+                new FabricCommand.Prune(
+                        new IntentVersion(1, 7),
+                        new TreeSet<>(List.of(new EntityId(EntityKind.SERVICE, "shop/till")))),
                 new NodeCommand.AckTunnelReports(EDGE, new ReportId(1, 2)),
                 new TunnelCommand.DeliverReports(
                         EDGE, List.of(new TunnelReport(Stage.MOVED, origin))));

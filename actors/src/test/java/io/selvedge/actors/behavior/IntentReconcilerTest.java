@@ -8,12 +8,14 @@ import com.sun.management.ThreadMXBean;
 import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
+import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.RemovalReason;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
+import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.actors.node.NodeEvent;
@@ -33,6 +35,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -178,6 +181,56 @@ class IntentReconcilerTest {
                 .isLessThan(800);
     }
 
+    @Test
+    void sendsNothingToPrunedServicesAfterRestart() throws Exception {
+        removeManyServices();
+        entities.recipients.clear();
+
+        new IntentReconciler(entities, "beijing", new Random(3)).reconcile(withServices("till-a"));
+
+        assertThat(entities.recipients)
+                .filteredOn(entity -> entity.kind() == EntityKind.SERVICE)
+                .extracting(EntityId::id)
+                .containsExactlyInAnyOrder("shop/desk", "shop/till");
+    }
+
+    @Test
+    void publishesAndRemovesPrunedServiceThatIsDeclaredAgain() throws Exception {
+        removeManyServices();
+        var late = entities.last(EntityKind.CLUSTER);
+        assertThat(late.command()).isInstanceOf(FabricCommand.Prune.class);
+
+        reconciler.reconcile(withServices("till-a", List.of("s1")));
+        entities.send(late);
+        assertThat(servicesWithPods()).containsExactly("s1");
+
+        reconciler.reconcile(withServices("till-a"));
+        assertThat(ReconcilerFixtures.payloads(reconciler.published(), ServiceSpec.class))
+                .contains(ServiceSpec.tombstone("shop", "s1"));
+    }
+
+    /** Another reconciler prunes the Service after this one has read the directory. */
+    @Test
+    void listsServiceThatIsPrunedWhileItIsDeclaredAgain() throws Exception {
+        reconciler.reconcile(withServices("till-a"));
+        reconciler.reconcile(withServices("till-a", List.of("till")));
+        var desk = new TreeSet<>(List.of(new EntityId(EntityKind.SERVICE, "shop/desk")));
+        var prune = new FabricCommand.Prune(authority.directory().orElseThrow().mandate(), desk);
+        entities.beforeNext = new CommandEnvelope("beijing", prune);
+
+        reconciler.reconcile(withServices("till-a"));
+
+        assertThat(authority.history())
+                .anyMatch(each -> each.event() instanceof FabricEvent.Pruned);
+        assertThat(servicesWithPods()).containsExactly("desk", "till");
+    }
+
+    private void removeManyServices() throws Exception {
+        reconciler.reconcile(
+                withServices("till-a", IntStream.range(0, 40).mapToObj(i -> "s" + i).toList()));
+        reconciler.reconcile(withServices("till-a"));
+    }
+
     private List<String> servicesWithPods() throws Exception {
         return ReconcilerFixtures.payloads(reconciler.published(), ServiceSpec.class).stream()
                 .filter(service -> !service.pods().isEmpty())
@@ -294,6 +347,7 @@ class IntentReconcilerTest {
         private final List<CommandEnvelope> sent = new ArrayList<>();
         private final EntityClient entities;
         private int directoryEntries;
+        private @Nullable CommandEnvelope beforeNext;
 
         RecordingClient(EntityClient entities) {
             this.entities = entities;
@@ -309,6 +363,10 @@ class IntentReconcilerTest {
 
         @Override
         public CompletionStage<Outcome> send(CommandEnvelope envelope) {
+            if (beforeNext != null) {
+                entities.send(beforeNext);
+                beforeNext = null;
+            }
             recipients.add(envelope.to());
             sent.add(envelope);
             return entities.send(envelope);

@@ -148,6 +148,7 @@ public final class EventExamples {
                 new FabricEvent.NodeAdmitted("edge1", "uid-1", 6),
                 new FabricEvent.NodeDismissed("edge1"),
                 new FabricEvent.Named(new EntityId(EntityKind.COMMUNITY, "line")),
+                new FabricEvent.Pruned(List.of(new EntityId(EntityKind.SERVICE, "shop/till"))),
                 new FabricEvent.AddressGiven("uid-1", IpAddress.parse("100.71.0.11")),
                 new FabricEvent.PodsGiven("uid-1", Cidr.parse("fd00:244::/64")),
                 new FabricEvent.PodsClaimed("uid-1", INTENT_VERSION, cidrs()),

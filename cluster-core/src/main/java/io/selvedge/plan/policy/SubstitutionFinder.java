@@ -81,7 +81,7 @@ public final class SubstitutionFinder {
                                 false));
             }
         }
-        for (var server : dnsServers(plan, own.payload().podCidrs())) {
+        for (var server : dnsServers(plan)) {
             var fallbacks = gateways(view, isEdge ? plan.peers().keySet() : connectors, server);
             for (var protocol : List.of(TransportProtocol.TCP, TransportProtocol.UDP)) {
                 relays.add(
@@ -123,7 +123,7 @@ public final class SubstitutionFinder {
     }
 
     /** Returns the addresses that the node assigns to itself only for its DNS server. */
-    private static List<IpAddress> dnsServers(Plan plan, Set<Cidr> pods) {
+    private List<IpAddress> dnsServers(Plan plan) {
         return plan.ip().subMap("address ", "address!").values().stream()
                 .flatMap(each ->
                         each.resource() instanceof IpResource.Address own
@@ -132,7 +132,7 @@ public final class SubstitutionFinder {
                 .filter(each ->
                         !each.equals(plan.ownAddress())
                                 && !ClusterAdmission.CONTROL_RANGE.contains(each))
-                .filter(each -> pods.stream().noneMatch(cidr -> cidr.contains(each)))
+                .filter(each -> clusterCidrs.stream().noneMatch(cidr -> cidr.contains(each)))
                 .toList();
     }
 

@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Backoff;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.LabelSelector;
+import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.Payload;
+import io.selvedge.model.PodSelector;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Report;
 import io.selvedge.model.Scope;
@@ -94,6 +97,33 @@ class NodeCoreTest {
 
         core.on(new NodeInput.ReconcileFailed());
         assertThat(core.on(policies)).containsExactly(update);
+    }
+
+    @Test
+    void updatesExistingPoliciesWhenServicesChange() {
+        var policy =
+                new NetworkPolicy(
+                        NetworkPolicy.Tier.NAMESPACE,
+                        "shop",
+                        "p",
+                        0,
+                        PodSelector.inNamespace("shop", LabelSelector.of(Map.of())),
+                        new TreeMap<>());
+        var snapshot =
+                new TrustedPolicies.Snapshot(
+                        true, true, 0, Map.of(policy.id(), policy), Map.of(), Map.of());
+        var policies = new TrustedPolicies(snapshot, false, Map.of(), Map.of());
+        var services = new NodeInput.ServicesUpdated(TrustedServices.NONE);
+        applyView(pair);
+        core.on(new NodeInput.PoliciesUpdated(policies));
+
+        assertThat(core.on(services))
+                .contains(
+                        new NodeEffect.UpdatePolicies(
+                                policies, pair, plan(pair), TrustedServices.NONE));
+
+        core.on(new NodeInput.PoliciesUpdated(TrustedPolicies.NONE));
+        assertThat(core.on(services)).noneMatch(NodeEffect.UpdatePolicies.class::isInstance);
     }
 
     @Test

@@ -175,6 +175,24 @@ class ClusterPathSelectorTest {
     }
 
     @Test
+    void limitsRouteToRemoteConnectorToItsPathMtu() {
+        run(5_000);
+        for (int mtu : List.of(1_280, 0)) {
+            selector.setPathMtu(SUZHOU1, mtu);
+
+            assertThat(step().routes().values())
+                    .map(each -> each.resource())
+                    .filteredOn(
+                            each -> each instanceof IpResource.PathRoute route && route.mtu() > 0)
+                    .map(each ->
+                            ((IpResource.PathRoute) each).to()
+                                    + " "
+                                    + ((IpResource.PathRoute) each).mtu())
+                    .isEqualTo(mtu == 0 ? List.of() : List.of(SUZHOU1.asCidr() + " 1280"));
+        }
+    }
+
+    @Test
     void failsOverToAnotherConnectorAndStaysThere() {
         run(5_000);
         unresponsive.add(SUZHOU1);

@@ -131,6 +131,18 @@ public final class RandomPolicyWorld {
                 List.copyOf(running.values()));
     }
 
+    /** Returns the inputs of a node that reaches some servers at gateway addresses. */
+    public PolicyInputs inputs(AddressSubstitutions substitutions) {
+        var plain = inputs();
+        return new PolicyInputs(
+                SELF,
+                plain.nodes(),
+                plain.policies(),
+                plain.attachments(),
+                plain.runningPods(),
+                substitutions);
+    }
+
     /** Changes one policy, pod, namespace or node at random. */
     public void mutate() {
         int remote = 2 + random.nextInt(2);

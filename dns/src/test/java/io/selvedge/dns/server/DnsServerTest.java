@@ -36,7 +36,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -101,6 +103,24 @@ class DnsServerTest {
         assertThat(answered).isEqualTo(ids);
         send(socket, new byte[9_000]);
         assertThat(DnsJava.summary(receive(socket))).isEqualTo("FORMERR");
+    }
+
+    @Test
+    void repeatsTaskThatHasFailed() throws Exception {
+        start(Map.of(), Duration.ofMinutes(1));
+        var runs = new CountDownLatch(2);
+
+        ((DnsServer) opened.getFirst())
+                .repeat(
+                        Duration.ofMillis(1),
+                        () -> {
+                            runs.countDown();
+                            if (runs.getCount() > 0) {
+                                throw new IllegalStateException("injected failure");
+                            }
+                        });
+
+        assertThat(runs.await(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
     @Test

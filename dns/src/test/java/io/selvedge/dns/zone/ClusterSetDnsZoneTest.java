@@ -132,8 +132,28 @@ class ClusterSetDnsZoneTest {
                 .containsExactlyInAnyOrder("1 10.100.1.7", "1 10.193.1.7");
         assertThat(records("till-1.beijing." + NAME, DnsType.A)).containsExactly("1 10.100.1.7");
         assertThat(records("till-1.suzhou." + NAME, DnsType.A)).containsExactly("1 10.193.1.7");
+        assertThat(records("7.1.193.10.in-addr.arpa", DnsType.PTR))
+                .singleElement()
+                .asString()
+                .endsWith(" till-1.suzhou." + NAME + ".");
+        assertThat(records("7.1.100.10.in-addr.arpa", DnsType.PTR))
+                .singleElement()
+                .asString()
+                .endsWith(" till-1.till.shop.svc.cluster.local.");
         assertThat(records("suzhou.till.shop.svc.global", DnsType.A))
                 .containsExactly("1 10.193.1.7");
+    }
+
+    @Test
+    void answersReverseQueryOnlyForRemoteEndpointsOfHeadlessServices() {
+        set.export(SUZHOU, exported(headless(pod(SUZHOU, EDGE)), 1));
+        assertThat(ask("7.1.102.10.in-addr.arpa", DnsType.PTR).answers())
+                .map(each -> each.value())
+                .containsExactly("till-1.suzhou." + NAME + ".");
+        assertThat(ask("8.1.102.10.in-addr.arpa", DnsType.PTR).rcode()).isEqualTo(Rcode.NXDOMAIN);
+
+        set.export(SUZHOU, exported(till(pod(SUZHOU, EDGE)), 1));
+        assertThat(ask("7.1.102.10.in-addr.arpa", DnsType.PTR).rcode()).isEqualTo(Rcode.NXDOMAIN);
     }
 
     @Test

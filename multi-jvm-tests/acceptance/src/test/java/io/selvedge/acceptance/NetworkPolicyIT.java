@@ -21,14 +21,20 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -421,8 +427,199 @@ class NetworkPolicyIT {
         }
     }
 
+    /** Compares the verdicts for generated policies with real connections. */
     @Test
     @Order(12)
+    void whyNotAgreesWithConnectionsOfEveryKind() {
+        var services =
+                service("default/kubernetes", "10.96.0.1", "", 443, 6443, "addresses: [10.99.1.2]")
+                        + service(
+                                "shop/cloud-host",
+                                "10.96.0.20",
+                                "",
+                                80,
+                                8080,
+                                "addresses: [10.99.1.2], nodeName: cloud1")
+                        + service(
+                                "shop/edge-host",
+                                "10.96.0.21",
+                                "",
+                                80,
+                                8080,
+                                "addresses: [10.99.4.2], nodeName: edge4")
+                        + service(
+                                "shop/exposed",
+                                "10.96.0.22",
+                                "type: NodePort,",
+                                80,
+                                8080,
+                                "addresses: [%s], nodeName: edge1, targetRef: { kind: Pod, name: db }"
+                                        .formatted(lab().podAddress("db")));
+        lab().applyManifest("kinds.yaml", services);
+        var connections = new ArrayList<String>();
+        for (var client : List.of("job0", "job1", "job2")) {
+            Stream.of(
+                            "db",
+                            "db/udp",
+                            "web0",
+                            DB_SERVICE + ":80",
+                            "10.96.0.1:443",
+                            "10.96.0.20:80",
+                            "10.96.0.21:80",
+                            "10.99.1.2",
+                            "10.244.0.1",
+                            "10.99.4.2",
+                            "10.244.1.1:30080")
+                    .forEach(server -> connections.add(client + ">" + server));
+        }
+        for (var client : List.of("cloud1", "edge1", "edge2")) {
+            Stream.of("db", "web0", DB_SERVICE + ":80")
+                    .forEach(server -> connections.add(client + ">" + server));
+        }
+        connections.addAll(
+                List.of(
+                        "job2>192.168.50.11:30080",
+                        "edge2>192.168.50.11:30080",
+                        "job2>192.168.50.12:30080",
+                        "job1>10.244.0.1:7950"));
+
+        long seed = Long.getLong("seed", 71);
+        var random = new Random(seed);
+        var denied = new TreeSet<String>();
+        for (int round = 0; round < 12; round++) {
+            int suffix = round;
+            var policies = round == 0 ? toDb("servers-0", "{}") : generatedPolicies(random, round);
+            apply(policies);
+            var differences = new ConcurrentSkipListMap<String, String>();
+            var dropped = new ConcurrentSkipListSet<String>();
+            await().atMost(TIMEOUT)
+                    .until(() ->
+                            explain(PodConnection.parse("job2>db"))
+                                    .contains("shop/servers-" + suffix));
+            Await.until(
+                    TIMEOUT,
+                    () -> {
+                        differences.clear();
+                        dropped.clear();
+                        try (var threads = Executors.newFixedThreadPool(8)) {
+                            connections.forEach(text ->
+                                    threads.execute(() -> {
+                                        var connection = PodConnection.parse(text);
+                                        var explanation = explain(connection);
+                                        boolean isDropped =
+                                                connection.attempt(lab()) == Outcome.DROPPED;
+                                        if (isDropped) {
+                                            dropped.add(text);
+                                        }
+                                        if (!explanation.contains(
+                                                isDropped
+                                                        ? "\"verdict\":\"denied\""
+                                                        : "\"verdict\":\"allowed\"")) {
+                                            differences.put(
+                                                    text + (isDropped ? " is dropped" : " passes"),
+                                                    explanation);
+                                        }
+                                    }));
+                        }
+                        return differences.isEmpty();
+                    });
+            assertThat(differences).as("seed %d, round %d:%n%s", seed, round, policies).isEmpty();
+            denied.addAll(dropped);
+        }
+        assertThat(denied)
+                .as("connections that some policy denied")
+                .hasSizeGreaterThan(connections.size() * 3 / 4);
+        lab().deleteManifest("kinds.yaml", services);
+    }
+
+    /** Returns random egress rules for the jobs, and random ingress rules for their servers. */
+    private static String generatedPolicies(Random random, int round) {
+        var peers =
+                Stream.concat(
+                                Stream.of(
+                                        DB,
+                                        WEB,
+                                        "{ namespaceSelector: {} }",
+                                        "{ ipBlock: { cidr: 0.0.0.0/0, except: [10.99.0.0/16] } }",
+                                        "{ ipBlock: { cidr: 0.0.0.0/0, except: [10.244.0.0/16] } }"),
+                                Stream.of(
+                                                "10.99.1.2/32",
+                                                "10.99.4.2/32",
+                                                "10.244.0.1/32",
+                                                "10.244.2.1/32",
+                                                "10.244.0.0/16",
+                                                "192.168.50.0/24")
+                                        .map("{ ipBlock: { cidr: %s } }"::formatted))
+                        .toList();
+        var ports =
+                List.of(
+                        "",
+                        "",
+                        "{ port: 8080 }",
+                        "{ port: 6443 }",
+                        "{ port: 7950 }",
+                        "{ port: 30080 }",
+                        "{ protocol: UDP }");
+        UnaryOperator<String> rules =
+                field ->
+                        Stream.generate(() ->
+                                        "{ %s: [%s], ports: [%s] }"
+                                                .formatted(
+                                                        field,
+                                                        peers.get(random.nextInt(peers.size())),
+                                                        ports.get(random.nextInt(ports.size()))))
+                                .limit(3)
+                                .collect(Collectors.joining(", "));
+        return policy(
+                        "jobs",
+                        "podSelector: { matchLabels: { app: job } }, policyTypes: [Egress], egress: [%s]"
+                                .formatted(rules.apply("to")))
+                + policy(
+                        "servers-" + round,
+                        "podSelector: {}, ingress: [%s]".formatted(rules.apply("from")));
+    }
+
+    private static String service(
+            String id, String clusterIp, String type, int port, int target, String endpoint) {
+        return """
+        ---
+        { apiVersion: v1, kind: Service, metadata: { namespace: %1$s, name: %2$s },
+          spec: { %4$s clusterIP: %3$s, ports: [{ port: %5$d, targetPort: %6$d%8$s }] } }
+        ---
+        { apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, addressType: IPv4, ports: [{ port: %6$d }], endpoints: [{ %7$s }],
+          metadata: { namespace: %1$s, name: %2$s-1, labels: { kubernetes.io/service-name: %2$s } } }
+        """
+                .formatted(
+                        id.split("/", -1)[0],
+                        id.split("/", -1)[1],
+                        clusterIp,
+                        type,
+                        port,
+                        target,
+                        endpoint,
+                        type.isEmpty() ? "" : ", nodePort: 30080");
+    }
+
+    /** Returns the JSON response that {@code why-not} formats. */
+    private static String explain(PodConnection connection) {
+        UnaryOperator<String> name =
+                end -> lab().topology().hasPod(end) ? lab().topology().pod(end).id() : end;
+        try {
+            return fabric.query(
+                    "cloud1",
+                    "explain %s %s:%d/%s"
+                            .formatted(
+                                    name.apply(connection.client()),
+                                    name.apply(connection.server()),
+                                    connection.port(),
+                                    connection.udp() ? "udp" : "tcp"));
+        } catch (IOException failed) {
+            return failed.toString();
+        }
+    }
+
+    @Test
+    @Order(13)
     void enforcesAndFollowsPodsWithoutTheCloudAndAppliesDeletionAfterwards() {
         apply(WEB_TO_DB);
         expect("web1>db web2>db", "job1>db job2>db");

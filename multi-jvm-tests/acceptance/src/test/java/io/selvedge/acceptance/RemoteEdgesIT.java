@@ -12,6 +12,7 @@ import io.selvedge.lab.MultiClusterLab;
 import io.selvedge.lab.Netns;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.Pinger;
+import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ServiceConnectionTester;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.testkit.SharedFixture;
@@ -203,6 +204,34 @@ class RemoteEdgesIT {
             assertThat(packetsThroughConnectors()).isZero();
         } finally {
             member.deleteManifest("policy.yaml", POLICY);
+        }
+    }
+
+    @Test
+    @Order(2)
+    void findsPathMtuWithoutIcmp() {
+        connectDirectly();
+        var large = pod(HOST).command(List.of("ping", "-c1", "-W1", "-s1350", address(MEMBER)));
+        assertThat(ProcessRunner.run(large, "").code()).isZero();
+        CLUSTERS.forEach(cluster ->
+                edge(cluster)
+                        .nft(
+                                "table ip narrow { chain path { type filter hook prerouting priority -500; iifname eth0 ip length > 1300 drop; }; }"));
+        try {
+            assertThat(
+                            Await.until(
+                                    START_TIMEOUT,
+                                    () ->
+                                            lab.cluster(HOST)
+                                                            .requireStatus(EDGE)
+                                                            .document()
+                                                            .toString()
+                                                            .contains("passes only")
+                                                    && ProcessRunner.run(large, "").code() == 0))
+                    .isTrue();
+            assertThat(packetsThroughConnectors()).isZero();
+        } finally {
+            CLUSTERS.forEach(cluster -> edge(cluster).nft("delete table ip narrow"));
         }
     }
 

@@ -25,6 +25,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests an edge whose link is slow, lossy, stalled, overloaded or idle. It joins over poor-4g. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -68,10 +70,11 @@ class WeakLinksIT {
                                 .isGreaterThan(500));
     }
 
-    @Test
+    @ParameterizedTest
+    @CsvSource({"satellite, 21", "poor-4g, 22"})
     @Order(2)
-    void failsOverRebootsAndChangesAddressOnSatelliteLink() {
-        example.shape("satellite");
+    void failsOverRebootsAndChangesAddress(String profile, int newHost) {
+        example.shape(profile);
         awaitSettled();
         var connector = fabric.status("edge1").connectors().getFirst();
         HostOutage.CUT.start(lab, connector);
@@ -83,7 +86,7 @@ class WeakLinksIT {
         awaitSettled();
 
         example.cutCloud();
-        fabric.logMeasurement("reachable at a new address after " + example.readdress(21));
+        fabric.logMeasurement("reachable at a new address after " + example.readdress(newHost));
         lab.healAll();
     }
 

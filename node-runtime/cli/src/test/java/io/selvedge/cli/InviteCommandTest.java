@@ -11,6 +11,7 @@ import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityDirectory;
+import io.selvedge.join.Invitation;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.testing.JsonSchemas;
@@ -123,6 +124,24 @@ class InviteCommandTest {
                 .containsPattern("edge1 +revoked");
         assertThat(run(ExitCode.DONE, "revoke edge1 -y --config %s/node.conf"))
                 .contains("edge1 has no valid keys to revoke");
+    }
+
+    @Test
+    void invitationEnclosesIpv6AddressInBrackets() throws Exception {
+        var output = new StringWriter();
+        int port = freePort();
+        var line =
+                "invite edge1 --address 2001:db8::1 --address 127.0.0.1 --port %d --config %s/node.conf"
+                        .formatted(port, temp);
+        var invite = new FutureTask<>(() -> execute(output, line));
+        var thread = Thread.ofVirtual().start(invite);
+        try {
+            assertThat(Invitation.parse(token(output, invite)).addresses())
+                    .containsExactly("[2001:db8::1]:" + port, "127.0.0.1:" + port);
+        } finally {
+            thread.interrupt();
+            thread.join();
+        }
     }
 
     @Test

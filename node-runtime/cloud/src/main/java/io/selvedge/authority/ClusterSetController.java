@@ -124,7 +124,7 @@ final class ClusterSetController {
                         ? List.of()
                         : inputs(view);
         if (inputs.isEmpty()) {
-            return new ClusterSetAssembler.Result(intent, List.of());
+            return ClusterSetAssembler.plan(intent, recovered, view, List.of(), false);
         }
         var state =
                 update(

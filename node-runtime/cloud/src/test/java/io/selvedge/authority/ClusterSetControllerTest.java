@@ -107,6 +107,28 @@ class ClusterSetControllerTest {
     }
 
     @Test
+    void communityWithOneMemberHasNoEffect() throws Exception {
+        connect();
+
+        declare(SHANGHAI + community("shanghai.edge2"));
+
+        assertThat(host.problems)
+                .singleElement()
+                .asString()
+                .contains("Community all has no effect", "only one usable member");
+    }
+
+    @Test
+    void translationHasNoEffectInOwnClusterOfStandaloneFabric() throws Exception {
+        declare(cluster("beijing", "translateCIDRs: true"));
+
+        assertThat(host.problems)
+                .singleElement()
+                .asString()
+                .contains("has no effect in a cluster's own Cluster");
+    }
+
+    @Test
     void cloudNodesAndUnknownEdgesAreReportedOnBothSides() throws Exception {
         connect();
         declare(

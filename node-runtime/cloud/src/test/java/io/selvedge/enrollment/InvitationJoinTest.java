@@ -279,8 +279,9 @@ class InvitationJoinTest {
         var text = Files.readString(nodes);
         Files.writeString(nodes, text.replace("name: edge1\n", "name: edge8\n"));
         assertThatThrownBy(() -> join(invitation, "edge1"))
-                .hasMessageContaining("does not declare node edge1")
-                .hasMessageContaining("add the node");
+                .isInstanceOf(JoinRejectedException.class)
+                .hasMessageContaining("node edge1 is no longer declared")
+                .hasMessageNotContainingAny("edge2", "edge8", temp.toString());
 
         Files.writeString(nodes, text);
 

@@ -222,6 +222,31 @@ class ImportPlannerTest {
     }
 
     @Test
+    void communityWithoutAnotherClusterSharesNoEndpoints() {
+        fixture.declare(till(SHANGHAI, 0, 8080));
+        var old = SHANGHAI.admission();
+        var communities = new TreeMap<String, SortedSet<String>>();
+        communities.put("all", new TreeSet<>(List.of("edge1")));
+        communities.put("alone", new TreeSet<>(List.of("connector")));
+        fixture.store(
+                BEIJING.admit(
+                        new ClusterAdmission(
+                                old.name(),
+                                old.root(),
+                                old.podCidrs(),
+                                old.reservedCidrs(),
+                                old.controlCidr(),
+                                old.exportNamespaces(),
+                                communities,
+                                false),
+                        2));
+
+        assertThat(fixture.till().exportProblem())
+                .extracting(Problem::reason)
+                .isEqualTo("NoSharedEndpoints");
+    }
+
+    @Test
     void reportsOwnServicesThatCannotBeExported() {
         var own = till(SHANGHAI, 0, 8080);
         fixture.declare(own);

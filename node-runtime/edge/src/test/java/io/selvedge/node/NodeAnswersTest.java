@@ -4,6 +4,9 @@ package io.selvedge.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.ip.PodPinger;
+import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.node.diagnostics.NodeStatusBuilder;
 import io.selvedge.node.metrics.MetricsServer;
@@ -60,6 +63,7 @@ class NodeAnswersTest {
                         statusRegistry,
                         TreeMap::new,
                         () -> status.metrics(new ProbeCounts(), directory));
+        var commands = new CommandRunner(List.of());
         var identity = new SmallFabric("127.0.88.0/24", 1).identity(1, directory);
         try (var cluster =
                 new ClusterStarter(
@@ -67,7 +71,7 @@ class NodeAnswersTest {
                         identity,
                         statusRegistry,
                         () -> false,
-                        (_, _, _, _) -> List.of())) {
+                        new PodPinger(commands, new ProbeNamespace(commands, "none")))) {
             return Node.answer(line, status, http, cluster);
         }
     }

@@ -51,6 +51,18 @@ class PreflightChecksTest {
     }
 
     @Test
+    void advisesARebootAfterDisablingTheFlannelOfK3s() {
+        var cluster =
+                InstallFixture.singleNodeK3s()
+                        .node(
+                                "edge1",
+                                "{ node-role.kubernetes.io/edge: '' }",
+                                "status: { nodeInfo: { kubeletVersion: v1.33.1+k3s1 } }");
+        assertThat(findings(cluster, "", PASSING, PreflightFinding.Outcome.FAILED))
+                .contains("--flannel-backend=none", "reboot all nodes");
+    }
+
+    @Test
     void taintKeepsADaemonSetOffAnEdge() {
         var cluster =
                 InstallFixture.typical()

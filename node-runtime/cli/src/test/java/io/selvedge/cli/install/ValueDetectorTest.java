@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the detection of Helm values and node roles. */
 class ValueDetectorTest {
@@ -183,6 +185,20 @@ class ValueDetectorTest {
                 .contains("--connector-address");
     }
 
+    @ParameterizedTest
+    @CsvSource({"till, 127.0.0.1:7443", "agent, 127.0.0.1:6444"})
+    void usesTheLocalApiServerAddressOfK3s(String connector, String expected) {
+        var cluster =
+                InstallFixture.singleNodeK3s()
+                        .add(
+                                "Node",
+                                "till",
+                                "metadata: { labels: { node-role.kubernetes.io/control-plane: 'true' }, annotations: { k3s.io/node-args: '[server, --disable-kube-proxy, --https-listen-port=7443]' } }")
+                        .node("agent", "{}", "");
+        var plan = cluster.plan("cluster: { connectorNode: %s }".formatted(connector));
+        assertThat(plan.values().text("cluster.apiServer")).isEqualTo(expected);
+    }
+
     @Test
     void readsTheArgumentsOfK3s() {
         var plan =
@@ -210,7 +226,7 @@ class ValueDetectorTest {
                         "fd50::/56",
                         "10.43.0.0/16",
                         "cniType: \"\"",
-                        "apiServer: \"10.0.0.1:6443\"",
+                        "apiServer: \"127.0.0.1:6443\"",
                         "[\"10.0.0.1\"]");
     }
 

@@ -517,8 +517,8 @@ class IntentCacheTest {
         assertThat(errors())
                 .containsExactly(
                         "services: no permission to list and watch services, so their last known state"
-                                + " remains in effect; run 'kubectl apply -f deploy/chart/rbac' to grant"
-                                + " the permission");
+                                + " remains in effect; run 'selvedge upgrade', or apply the"
+                                + " directory rbac of the Helm chart");
 
         cache.apply(IntentKind.SERVICE, list(12, services(1, 1)), now);
         assertThat(whole().declarations()).hasSize(2 + 1);

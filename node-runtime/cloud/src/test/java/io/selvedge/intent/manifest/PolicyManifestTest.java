@@ -315,6 +315,28 @@ class PolicyManifestTest {
         assertThat(storedAfterRestart().policies()).isEmpty();
     }
 
+    @ParameterizedTest
+    @CsvSource({"site/fabric.yaml, false, 1", "fabric, true, 0"})
+    void deletionWithoutFabricDependsOnTheSourceAndNotOnTheFileName(
+            String file, boolean fromKubernetes, int retained) throws IOException {
+        var nodes = ManifestReader.read("nodes", SampleManifests.node(0), fromKubernetes);
+        effective.update(
+                "intent",
+                DeclaredObjects.Snapshot.concat(
+                        List.of(
+                                nodes,
+                                ManifestReader.read(file, SampleManifests.fabric(), fromKubernetes),
+                                ManifestReader.read("policy", policy(DENY_ALL), fromKubernetes))));
+        restart();
+        assertThat(effective.accepted())
+                .extracting(DeclaredObject::key)
+                .contains("NetworkPolicy shop/p");
+
+        var result = effective.update("intent", nodes);
+
+        assertThat(ManifestDirectoryTest.loaded(result).policies().policies()).hasSize(retained);
+    }
+
     @Test
     void podWithTooManySelectedLabelsIsPublishedWithUnknownLabels() throws IOException {
         var labels = repeat(500, "k%d: v");

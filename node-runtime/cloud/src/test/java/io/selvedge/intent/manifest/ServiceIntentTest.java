@@ -405,6 +405,19 @@ class ServiceIntentTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"true, 0", "false, 0", "True, 1", "yes, 1"})
+    void warnsOfGlobalLabelWithoutEffect(String value, int warnings) {
+        var label = "labels: { fabedge.io/global-service: '%s' }".formatted(value);
+
+        var read = ManifestReader.read("a.yaml", SERVICE.replace("labels: { app: till }", label));
+
+        assertThat(read.declarations()).hasSize(1);
+        assertThat(read.rejections())
+                .hasSize(warnings)
+                .allMatch(each -> each.error().toString().contains("has no effect"));
+    }
+
+    @ParameterizedTest
     @CsvSource({"till-a, till-b", "zone: a, zone: b", "30080, 30081"})
     void reusesCachedServiceOnlyWhileUnchanged(String old, String now) {
         var text =

@@ -14,7 +14,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -50,8 +53,6 @@ public final class CniDriver implements Driver<Conflist> {
      * smaller.
      */
     static final int MAX_FILE_BYTES = 64 * 1024;
-
-    private static final Pattern PLUGIN_TYPE = Pattern.compile("\"type\"\\s*:\\s*\"([^\"]+)");
 
     /** The maximum number of pod addresses to list in a message. */
     private static final int MAX_LISTED_PODS = 5;
@@ -132,14 +133,23 @@ public final class CniDriver implements Driver<Conflist> {
                         .formatted(first, FILE);
     }
 
-    /** Returns the names of the programs that a runtime must find in order to run a conflist. */
-    public static List<String> requiredPlugins(Path conflist) throws IOException {
-        return PLUGIN_TYPE
-                .matcher(BoundedFileReader.head(conflist, MAX_FILE_BYTES))
-                .results()
-                .map(each -> each.group(1))
-                .filter(CniScripts::isOwn)
-                .toList();
+    /** Returns the names of the programs that a runtime must find in order to start a pod. */
+    public static List<String> requiredPlugins(Path directory) throws IOException {
+        var types = new LinkedHashSet<String>();
+        var own = directory.resolve(FILE);
+        for (var file : List.of(Objects.requireNonNullElse(overridingFile(directory), own), own)) {
+            var config = ConflistJson.read(BoundedFileReader.head(file, MAX_FILE_BYTES));
+            for (var plugin :
+                    config.get("plugins") instanceof List<?> all ? all : List.of(config)) {
+                types.add(ConflistJson.type(plugin));
+                types.add(
+                        plugin instanceof Map<?, ?> fields
+                                ? ConflistJson.type(fields.get("ipam"))
+                                : "");
+            }
+        }
+        types.remove("");
+        return List.copyOf(types);
     }
 
     /** Returns the file that the runtime uses because it sorts before Selvedge's, or null. */

@@ -86,11 +86,16 @@ record CniScripts(@Nullable Path binDir, Path ipamDir, @Nullable Path source) {
         return missing;
     }
 
-    private static boolean isCopy(Path directory, String name) throws IOException {
+    /**
+     * A copy has the time of its original. A later time shows that another program overwrote it.
+     */
+    private boolean isCopy(Path directory, String name) throws IOException {
         var marker = directory.resolve(MARKER + name);
         return Files.exists(marker)
                 && Files.exists(directory.resolve(name))
-                && Files.isSameFile(marker, directory.resolve(name));
+                && Files.isSameFile(marker, directory.resolve(name))
+                && marker.toFile().lastModified()
+                        <= Objects.requireNonNull(source).resolve(name).toFile().lastModified();
     }
 
     private void copyPlugins(Path directory) throws IOException {
@@ -136,8 +141,10 @@ record CniScripts(@Nullable Path binDir, Path ipamDir, @Nullable Path source) {
 
     void remove() throws IOException {
         for (var name : STANDARD) {
-            if (binDir != null && source != null && isCopy(binDir, name)) {
-                Files.delete(binDir.resolve(name));
+            if (binDir != null && source != null && Files.exists(binDir.resolve(MARKER + name))) {
+                if (isCopy(binDir, name)) {
+                    Files.delete(binDir.resolve(name));
+                }
                 Files.delete(binDir.resolve(MARKER + name));
             }
         }

@@ -16,6 +16,7 @@ import java.util.SequencedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Converts a CNI configuration list to and from the JSON format of CNI 0.4.0. */
 final class ConflistJson {
@@ -85,14 +86,19 @@ final class ConflistJson {
                 + "\n";
     }
 
-    /** Returns the plugins of other programs in a conflist. */
+    /** Returns the type of a plugin's configuration, or an empty string if it has none. */
+    static String type(@Nullable Object plugin) {
+        return plugin instanceof Map<?, ?> fields && fields.get("type") instanceof String type
+                ? type
+                : "";
+    }
+
+    /** Returns the plugins of other programs that follow the bridge in a conflist. */
     static List<Object> chainedPlugins(String text) {
         return read(text).get("plugins") instanceof List<?> plugins
                 ? plugins.stream()
-                        .filter(each ->
-                                each instanceof Map<?, ?> plugin
-                                        && plugin.get("type") instanceof String type
-                                        && !CniScripts.isOwn(type))
+                        .dropWhile(each -> !type(each).equals("bridge"))
+                        .filter(each -> !type(each).isEmpty() && !CniScripts.isOwn(type(each)))
                         .map(Object.class::cast)
                         .toList()
                 : List.of();

@@ -19,20 +19,15 @@ public record ConntrackTable(long entries, long limit) {
     private static final String COUNT = PREFIX + "count";
     private static final String MAX = PREFIX + "max";
     private static final String ESTABLISHED = PREFIX + "tcp_timeout_established";
-    private static final long KERNEL_ESTABLISHED_SECONDS = 432_000;
+    private static final String CLOSE_WAIT = PREFIX + "tcp_timeout_close_wait";
+    private static final long DAY_SECONDS = 86_400;
 
     /**
      * The least values of the sysctls. The timeouts are those of kube-proxy. A segment outside the
      * TCP window would otherwise be invalid, skip NAT, and make its receiver reset the connection.
      */
     public static final Map<String, Long> SETTINGS =
-            Map.of(
-                    ESTABLISHED,
-                    86_400L,
-                    PREFIX + "tcp_timeout_close_wait",
-                    3_600L,
-                    PREFIX + "tcp_be_liberal",
-                    1L);
+            Map.of(ESTABLISHED, DAY_SECONDS, CLOSE_WAIT, 3_600L, PREFIX + "tcp_be_liberal", 1L);
 
     /** Returns the current usage, or null if the kernel tracks no connections. */
     public static @Nullable ConntrackTable read() {
@@ -54,6 +49,11 @@ public record ConntrackTable(long entries, long limit) {
      * established connections. The size is read-only outside the initial network namespace.
      */
     public static void tune() throws IOException {
+        // Once any program has tuned the timeouts, five days are an administrator's choice.
+        if (Sysctls.read(List.of(ESTABLISHED, CLOSE_WAIT))
+                .equals(Map.of(ESTABLISHED, "432000", CLOSE_WAIT, "60"))) {
+            write(ESTABLISHED, DAY_SECONDS);
+        }
         for (var setting : SETTINGS.entrySet()) {
             raise(setting.getKey(), setting.getValue());
         }
@@ -68,14 +68,16 @@ public record ConntrackTable(long entries, long limit) {
     }
 
     private static void raise(String name, long least) throws IOException {
-        var file = Path.of("/proc/sys", name.replace('.', '/'));
         long current = Long.parseLong(Sysctls.read(List.of(name)).getOrDefault(name, "" + least));
-        boolean differs =
-                current < least
-                        ? !(name.equals(MAX) && current == 0)
-                        : name.equals(ESTABLISHED) && current == KERNEL_ESTABLISHED_SECONDS;
-        if (differs && Files.isWritable(file)) {
-            Files.writeString(file, Long.toString(least));
+        if (current < least && !(name.equals(MAX) && current == 0)) {
+            write(name, least);
+        }
+    }
+
+    private static void write(String name, long value) throws IOException {
+        var file = Path.of("/proc/sys", name.replace('.', '/'));
+        if (Files.isWritable(file)) {
+            Files.writeString(file, Long.toString(value));
         }
     }
 }

@@ -52,10 +52,10 @@ public final class AddressLeases {
         try (var files = Files.newDirectoryStream(directory, "[0-9a-f]*")) {
             for (var file : files) {
                 try {
-                    var sandbox =
-                            BoundedFileReader.head(file, 1_024).lines().findFirst().orElse("");
-                    PodSandboxes.address(file.toFile().getName())
-                            .forEach(address -> leases.add(new Lease(file, address, sandbox)));
+                    for (var address : PodSandboxes.address(file.toFile().getName()).toList()) {
+                        var lines = BoundedFileReader.head(file, 1_024).lines();
+                        leases.add(new Lease(file, address, lines.findFirst().orElse("")));
+                    }
                 } catch (NoSuchFileException released) {
                     // The pod has just stopped.
                 }

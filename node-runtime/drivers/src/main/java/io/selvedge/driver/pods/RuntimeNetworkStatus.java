@@ -67,7 +67,23 @@ public record RuntimeNetworkStatus(
 
     /** Returns a path of the host as seen through the host's root directory. */
     public static Path under(Path root, Path onHost) {
-        return Path.of(root.toString(), onHost.toString());
+        var path = root;
+        for (var name : onHost) {
+            path = path.resolve(name);
+            try {
+                // The kernel would follow an absolute link from the root of this process.
+                for (int hops = 0; hops < 8 && Files.isSymbolicLink(path); hops++) {
+                    var target = Files.readSymbolicLink(path);
+                    path =
+                            target.isAbsolute()
+                                    ? Path.of(root.toString(), target.toString())
+                                    : path.resolveSibling(target);
+                }
+            } catch (IOException removed) {
+                return path;
+            }
+        }
+        return path;
     }
 
     /** Returns whether two directories are the same, for example through a bind mount. */

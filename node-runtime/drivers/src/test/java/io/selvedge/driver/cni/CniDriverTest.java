@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the CNI driver contract against real files. */
@@ -135,6 +136,63 @@ class CniDriverTest extends CniContract {
         try (Stream<Path> files = Files.list(directory.resolve("net.d"))) {
             assertThat(files).containsExactly(foreign);
         }
+    }
+
+    /**
+     * CRI-O fails a pod if CHECK fails, which it does with old versions of the bandwidth plugin.
+     */
+    @Test
+    void disablesCheck() throws IOException {
+        reconcile(firstPlan());
+        assertThat(ConflistJson.read(Files.readString(file())).get("disableCheck")).isEqualTo(true);
+    }
+
+    @Test
+    void keepsChainedPluginAndItsFormatting() throws IOException {
+        reconcile(firstPlan());
+        var mesh = "{\"type\":\"linkerd-cni\",\"ports\":[4191],\"policy\":null,\"rate\":0.5}";
+        var chained =
+                Files.readString(file())
+                        .replaceAll("\\s", "")
+                        .replaceFirst("]}$", "," + mesh + "]}");
+        Files.writeString(file(), chained);
+
+        assertApplied(firstPlan());
+        openDriver()
+                .apply(
+                        new HostResourceDiff<>(
+                                new TreeSet<>(), List.copyOf(desired(firstPlan()).values())));
+        assertThat(file()).hasContent(chained);
+
+        reconcile(secondPlan());
+        assertApplied(secondPlan());
+        assertThat(Files.readString(file()).replaceAll("\\s", "")).endsWith(mesh + "]}");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    {"type":"multus","delegates":[COPY]}                                     | true
+                    {"plugins":[{"type":"multus","delegates":[COPY]}]}                       | true
+                    {"type":"multus","clusterNetwork":"selvedge"}                            | true
+                    {"type":"multus-shim","clusterNetwork":"/host/net.d/10-selvedge.conflist"} | true
+                    {"type":"multus","clusterNetwork":"calico","delegates":[COPY]}           | false
+                    {"type":"multus","delegates":[{"name":"cbr0"},COPY]}                     | false
+                    {"type":"flannel","delegates":[COPY]}                                    | false
+                    """)
+    void acceptsMultusOnlyIfItDelegatesToSelvedge(String config, boolean accepted)
+            throws IOException {
+        reconcile(firstPlan());
+        var multus = file().resolveSibling("00-multus.conf");
+        Files.writeString(multus, config.replace("COPY", Files.readString(file())));
+        assertThat(openDriver().findConflict() == null).isEqualTo(accepted);
+        assertThat(MultusConfig.find(directory.resolve("net.d")))
+                .isEqualTo(
+                        accepted
+                                ? new MultusConfig(multus, !config.contains("shim"), false)
+                                : null);
     }
 
     private Path file() {

@@ -112,6 +112,45 @@ class HostPortRestorerNetnsIT {
         assertThat(node.exec("nft list ruleset")).isEmpty();
     }
 
+    /** The installed portmap may be too old for that backend, so a script takes its place. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void restoresWithNftablesBackendIfItWasSeenOrHostLacksIptables(boolean seen)
+            throws IOException {
+        var script =
+                """
+                #!/bin/sh
+                grep -q '"backend":"nftables"' &&
+                  nft 'table ip cni_hostport { chain hostports { counter comment "abc"; }; }'
+                """;
+        assertThat(
+                        Files.writeString(directory.resolve("portmap"), script)
+                                .toFile()
+                                .setExecutable(true))
+                .isTrue();
+        var restorer = restorer(MAPPINGS);
+        node.exec("nft flush ruleset");
+        if (seen) {
+            node.exec(directory + "/portmap", "\"backend\":\"nftables\"");
+            assertThat(restore(restorer)).isNull();
+            node.exec("nft flush ruleset");
+        } else {
+            Files.delete(directory.resolve("sbin/iptables"));
+        }
+        assertThat(restore(restorer)).isNull();
+        assertThat(node.exec("nft list tables")).contains("cni_hostport");
+    }
+
+    @Test
+    void warnsIfHostHasNeitherIptablesNorNft() throws IOException {
+        var restorer = restorer(MAPPINGS);
+        assertThat(restorer.missingPrograms()).isNull();
+        Files.delete(directory.resolve("sbin/iptables"));
+        assertThat(restorer.missingPrograms()).contains("install the package nftables");
+        Files.createSymbolicLink(directory.resolve("sbin/nft"), Path.of("/only/on/the/host"));
+        assertThat(restorer.missingPrograms()).isNull();
+    }
+
     private static Netlink subscribe() {
         try {
             return new Netlink(Netlink.NFTABLES_GROUP);
@@ -146,7 +185,7 @@ class HostPortRestorerNetnsIT {
         return new HostPortRestorer(
                 node.commands(),
                 directory,
-                List.of(PLUGINS),
+                List.of(directory, PLUGINS),
                 directory.resolve("links"),
                 directory);
     }

@@ -96,6 +96,24 @@ class NftScriptTest {
                 .hasMessageContaining("invalid network device name");
     }
 
+    @Test
+    void keepsDeviceNamesThatContainPlaceholders() {
+        var planned =
+                new FilterResource.FixedRules(
+                        new TreeSet<>(List.of("IPSEC0")),
+                        new TreeSet<>(List.of("VIP0")),
+                        1,
+                        2,
+                        3,
+                        4,
+                        false,
+                        new TreeSet<>(),
+                        new TreeSet<>());
+        assertThat(NftScript.replaceTable(planned, List.of()))
+                .contains("\"VIP0\"", "\"IPSEC0\"")
+                .doesNotContain("Vip", "ipSEC", "ip6SEC", "IP daddr", "IP saddr");
+    }
+
     private static Collection<NftFilterElement> elements(List<FilterResource> resources) {
         return resources.stream().flatMap(NftFilterElement::of).toList();
     }

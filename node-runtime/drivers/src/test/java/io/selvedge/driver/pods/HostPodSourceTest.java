@@ -2,34 +2,28 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.pods;
 
+import static io.selvedge.driver.testing.FakeGrpcServer.message;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import com.google.protobuf.CodedOutputStream;
 import io.selvedge.driver.PodSource;
+import io.selvedge.driver.testing.FakeGrpcServer;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.RunningPod;
 import io.selvedge.plan.service.RunningPod.Readiness;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.net.StandardProtocolFamily;
-import java.net.UnixDomainSocketAddress;
-import java.nio.ByteBuffer;
-import java.nio.channels.ServerSocketChannel;
-import java.nio.channels.SocketChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
-import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests which sources a node trusts for information about its pods, using a fake container runtime
@@ -39,8 +33,8 @@ class HostPodSourceTest {
     private static final IpAddress ADDRESS = IpAddress.parse("10.244.1.7");
 
     @TempDir private Path directory = Path.of("");
-    private final List<ServerSocketChannel> servers = new ArrayList<>();
-    private final Map<String, byte[]> responses = new ConcurrentHashMap<>();
+    private final FakeGrpcServer server = new FakeGrpcServer();
+    private final Map<String, byte[]> responses = server.responses();
 
     @BeforeEach
     void setUp() throws IOException {
@@ -65,9 +59,7 @@ class HostPodSourceTest {
 
     @AfterEach
     void close() throws IOException {
-        for (var server : servers) {
-            server.close();
-        }
+        server.close();
     }
 
     @Test
@@ -138,6 +130,19 @@ class HostPodSourceTest {
         assertThat(read().pods()).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"multus/results", "cache/results"})
+    void readsCniResultsOfMultusAndCriDockerd(String cache) throws IOException {
+        writeCniResult("lo");
+        var own = directory.resolve("results/selvedge-s1-eth0");
+        Files.copy(
+                own, Files.createDirectories(directory.resolve(cache)).resolve("selvedge-s1-eth0"));
+        assertThat(read().pods()).containsExactly(tillPod(Map.of(), Readiness.UNKNOWN));
+        Files.delete(own);
+        Files.delete(directory.resolve("results"));
+        assertThat(read().pods()).containsExactly(tillPod(Map.of(), Readiness.UNKNOWN));
+    }
+
     @Test
     void toleratesCorruptRuntimeResponses() throws IOException {
         listen("cri");
@@ -182,59 +187,6 @@ class HostPodSourceTest {
     }
 
     private void listen(String name) throws IOException {
-        var server =
-                ServerSocketChannel.open(StandardProtocolFamily.UNIX)
-                        .bind(UnixDomainSocketAddress.of(directory.resolve(name)));
-        servers.add(server);
-        Thread.ofPlatform()
-                .daemon()
-                .start(() -> {
-                    while (server.isOpen()) {
-                        try (var client = server.accept()) {
-                            respond(client);
-                        } catch (IOException ended) {
-                            // The client disconnected, or the server was closed.
-                        }
-                    }
-                });
-    }
-
-    /** Answers a gRPC request with a single HTTP/2 DATA frame that ends the stream. */
-    private void respond(SocketChannel client) throws IOException {
-        var request = ByteBuffer.allocate(2_048);
-        client.read(request);
-        var text = new String(request.array(), StandardCharsets.ISO_8859_1);
-        for (var each : responses.entrySet()) {
-            if (text.contains("/" + each.getKey() + "\0")) {
-                var body = each.getValue();
-                client.write(
-                        ByteBuffer.allocate(14 + body.length)
-                                .putInt((5 + body.length) << 8)
-                                .put((byte) 1)
-                                .putInt(1)
-                                .put((byte) 0)
-                                .putInt(body.length)
-                                .put(body)
-                                .flip());
-            }
-        }
-    }
-
-    /**
-     * Encodes a protobuf message. The arguments are pairs of a field number and a value, which is a
-     * string or an encoded message.
-     */
-    private static byte[] message(Object... fields) throws IOException {
-        var bytes = new ByteArrayOutputStream();
-        var out = CodedOutputStream.newInstance(bytes);
-        for (int i = 0; i < fields.length; i += 2) {
-            out.writeByteArray(
-                    (int) fields[i],
-                    fields[i + 1] instanceof String text
-                            ? text.getBytes(StandardCharsets.UTF_8)
-                            : (byte[]) fields[i + 1]);
-        }
-        out.flush();
-        return bytes.toByteArray();
+        server.listen(directory.resolve(name));
     }
 }

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +27,12 @@ record CniRuntimeCheck(NodeSettings settings, List<Path> runtimes) implements Ho
     @Override
     public Object inputs(Plan plan) {
         // A runtime reads its configuration when it starts, and then creates its socket again.
-        return Stream.concat(Stream.of(settings.cniConfDir()), runtimes.stream())
+        return Stream.concat(
+                        Stream.of(
+                                settings.cniConfDir(),
+                                Objects.requireNonNullElse(
+                                        settings.services().cniBinDir(), settings.cniConfDir())),
+                        runtimes.stream())
                 .map(each -> each.toFile().lastModified())
                 .toList();
     }
@@ -52,7 +58,7 @@ record CniRuntimeCheck(NodeSettings settings, List<Path> runtimes) implements Ho
                     .formatted(runtime.confDir(), CniDriver.FILE, fix);
         }
         var missing =
-                CniDriver.requiredPlugins(conflist).stream()
+                CniDriver.requiredPlugins(settings.cniConfDir()).stream()
                         .filter(plugin ->
                                 runtime.binDirs().stream()
                                         .noneMatch(each ->
@@ -61,7 +67,7 @@ record CniRuntimeCheck(NodeSettings settings, List<Path> runtimes) implements Ho
                                                         LinkOption.NOFOLLOW_LINKS)))
                         .toList();
         if (!runtime.binDirs().isEmpty() && !missing.isEmpty()) {
-            return "no pod can start, because the container runtime loads CNI plugins from %s, where %s are missing; %s"
+            return "no pod can start, because the container runtime loads CNI plugins from %s, where %s are missing; install them there, or %s"
                     .formatted(runtime.binDirs(), missing, fix);
         }
         return runtime.problem() == null

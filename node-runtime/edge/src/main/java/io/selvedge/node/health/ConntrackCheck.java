@@ -6,20 +6,27 @@ import io.selvedge.driver.ip.ConntrackTable;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Reports a full conntrack table, and tunes the table where Selvedge replaces kube-proxy. */
 final class ConntrackCheck implements HostCheck {
+    private static final Logger LOG = LoggerFactory.getLogger(ConntrackCheck.class);
+
     private final boolean proxiesServices;
+    private final Supplier<@Nullable ConntrackTable> usage;
     private volatile boolean reported;
 
-    ConntrackCheck(boolean proxiesServices) {
+    ConntrackCheck(boolean proxiesServices, Supplier<@Nullable ConntrackTable> usage) {
+        this.usage = usage;
         this.proxiesServices = proxiesServices;
     }
 
     @Override
     public Object inputs(Plan plan) {
-        return List.of(plan.cni().isEmpty(), isFull(ConntrackTable.read()));
+        return List.of(plan.cni().isEmpty(), isFull(usage.get()));
     }
 
     /** A reported table must become emptier than the threshold, so that the fault does not flap. */
@@ -28,11 +35,15 @@ final class ConntrackCheck implements HostCheck {
     }
 
     @Override
-    public @Nullable String run(Plan plan) throws IOException {
-        if (proxiesServices && !plan.cni().isEmpty()) {
-            ConntrackTable.tune();
+    public @Nullable String run(Plan plan) {
+        try {
+            if (proxiesServices && !plan.cni().isEmpty()) {
+                ConntrackTable.tune();
+            }
+        } catch (IOException failed) {
+            LOG.warn("failed to tune connection tracking: {}", failed.toString());
         }
-        var table = ConntrackTable.read();
+        var table = usage.get();
         reported = isFull(table);
         return table == null || !reported
                 ? null

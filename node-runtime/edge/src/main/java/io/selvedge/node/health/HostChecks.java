@@ -5,6 +5,7 @@ package io.selvedge.node.health;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.hostport.HostPortRestorer;
 import io.selvedge.driver.icmp.SocketPinger;
+import io.selvedge.driver.ip.ConntrackTable;
 import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.driver.pods.AddressLeases;
 import io.selvedge.node.settings.NodeSettings;
@@ -96,9 +97,14 @@ public final class HostChecks implements AutoCloseable {
         var settings = deps.settings();
         var services = settings.services();
         var leases = settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK);
-        add("conntrack", new ConntrackCheck(services.enabled()));
+        add("conntrack", new ConntrackCheck(services.enabled(), ConntrackTable::read));
         add("cni-runtime", new CniRuntimeCheck(settings, services.runtimes()));
-        add("multus", new MultusCheck(settings.cniConfDir(), deps.edge()), status.warnings());
+        // An administrator may accept the dependency on the cloud, but never an outdated copy.
+        boolean accepted = settings.disabledChecks().contains("multus");
+        add(
+                accepted ? "multus-copy" : "multus",
+                new MultusCheck(settings.cniConfDir(), deps.edge() && !accepted),
+                status.warnings());
         add(
                 PodAddressCheck.COMPONENT,
                 new PodAddressCheck(

@@ -27,6 +27,7 @@ import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PodSelector;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordVersion;
+import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TransportProtocol;
@@ -342,6 +343,85 @@ class PodConnectionDiagnosticsTest {
                 .endsWith("exit 0");
     }
 
+    @ParameterizedTest
+    @CsvSource({"node0", "192.168.50.10"})
+    void namesGatewayAddressOfHostClient(String client) {
+        add(Tier.NAMESPACE, "db", "db", Direction.INGRESS, allow("192.168.50.10/32", 5432));
+        assertThat(whyNot(0, client + " shop/db:sql"))
+                .contains("an ipBlock must contain 10.244.0.1/32")
+                .endsWith("exit 1");
+
+        add(Tier.NAMESPACE, "db", "db", Direction.INGRESS, allow("10.244.0.1/32", 5432));
+        assertThat(whyNot(0, client + " shop/db:sql")).endsWith("exit 0");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"service/default/kubernetes", "10.96.0.1:443", "10.244.0.1:7950"})
+    void checksApiServerAtItsRealAddressAndPort(String server) {
+        var address = IpAddress.parse("172.31.0.10");
+        fabric.setCloudNetwork(
+                new CloudNetwork(
+                        CloudNetwork.Cni.SELVEDGE,
+                        new TreeSet<>(),
+                        new TreeMap<>(),
+                        new TreeMap<>(Map.of(address, 6443))));
+        put(
+                ServiceSpec.tombstone("default", "kubernetes")
+                        .withFrontend(
+                                List.of(IpAddress.parse("10.96.0.1")),
+                                new TreeSet<>(
+                                        List.of(new ServiceSpec.Port("", "TCP", 443, 6443, 0))))
+                        .withPods(List.of(new ServiceSpec.Pod(null, "", address, null))));
+
+        add(Tier.NAMESPACE, "api", "web", Direction.EGRESS, allow("172.31.0.10/32", 6443));
+        assertThat(whyNot(1, "shop/web " + server))
+                .contains("172.31.0.10 on 6443/tcp")
+                .endsWith("exit 0");
+
+        add(Tier.NAMESPACE, "api", "web", Direction.EGRESS, allow("10.244.0.1/32", 7950));
+        assertThat(whyNot(1, "shop/web " + server)).endsWith("exit 1");
+    }
+
+    @Test
+    void checksNodePortWithTheSourceThatItsBackendSees() {
+        setService("store", "10.96.0.9", backend("db", "10.244.2.5"));
+
+        assertThat(whyNot(0, "shop/web node2:30080"))
+                .contains("Service shop/store", "shop/db on 5432/tcp")
+                .endsWith("exit 0");
+        assertThat(whyNot(0, "shop/web 192.168.50.12:30080"))
+                .contains("uses no tunnel, so its source is 192.168.50.11")
+                .endsWith("exit 1");
+        assertThat(whyNot(0, "192.0.2.1 192.168.50.11:30080"))
+                .contains("an ipBlock must contain 10.244.1.1/32")
+                .endsWith("exit 1");
+
+        add(Tier.NAMESPACE, "db", "db", Direction.INGRESS, allow("192.0.2.1/32", 5432));
+        assertThat(whyNot(0, "192.0.2.1 192.168.50.12:30080")).endsWith("exit 0");
+    }
+
+    @Test
+    void checksBackendsBehindExternalAddress() {
+        setService("store", "10.96.0.9", backend("db", "10.244.2.5"));
+        var external = new TreeSet<>(List.of(IpAddress.parse("198.51.100.9")));
+        put(
+                Objects.requireNonNull(services.get("shop/store"))
+                        .spec()
+                        .withExposure(
+                                new ServiceExposure(
+                                        external,
+                                        new TreeSet<>(),
+                                        new TreeSet<>(),
+                                        new TreeSet<>(),
+                                        0)));
+
+        assertThat(whyNot(0, "shop/web 198.51.100.9:80")).endsWith("exit 0");
+        assertThat(whyNot(0, "shop/batch 198.51.100.9:80"))
+                .contains("to shop/db on 5432/tcp")
+                .endsWith("exit 1");
+        assertThat(whyNot(0, "192.0.2.1 198.51.100.9:80")).contains("depends on the node");
+    }
+
     @Test
     void reportsThatFlannelEnforcesNothing() {
         useCloud(CloudNetwork.Cni.FLANNEL);
@@ -408,9 +488,23 @@ class PodConnectionDiagnosticsTest {
                         .withFrontend(
                                 address.isEmpty() ? List.of() : List.of(IpAddress.parse(address)),
                                 new TreeSet<>(
-                                        List.of(new ServiceSpec.Port("main", "TCP", 80, 5432, 0))))
+                                        List.of(
+                                                new ServiceSpec.Port(
+                                                        "main", "TCP", 80, 5432, 30080))))
                         .withPods(List.of(backends));
+        put(spec);
+    }
+
+    private void put(ServiceSpec spec) {
         services = services.toBuilder().put(spec.id(), spec, new RecordVersion(1, 1)).build();
+    }
+
+    private static Rule allow(String cidr, int port) {
+        return new Rule(
+                "",
+                Action.ACCEPT,
+                List.of(new Peer.Network(Cidr.parse(cidr), new TreeSet<>())),
+                List.of(new Port.Range(TransportProtocol.TCP, port, port)));
     }
 
     private static ServiceSpec.Pod backend(String name, String address) {

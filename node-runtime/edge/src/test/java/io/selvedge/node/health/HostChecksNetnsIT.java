@@ -5,11 +5,13 @@ package io.selvedge.node.health;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.selvedge.driver.ip.ConntrackTable;
 import io.selvedge.driver.testing.EchoServer;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.plan.IpResource;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -112,6 +114,36 @@ class HostChecksNetnsIT {
         assertThat(fault).contains(cause);
         runFix(fault);
         assertThat(egress()).isNull();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "true,  432000 60 0,   86400 3600 1",
+        "true,  600 60 0,      86400 3600 1",
+        "true,  172800 7200 1, 172800 7200 1",
+        "true,  432000 3600 1, 432000 3600 1",
+        "false, 432000 60 0,   432000 60 0"
+    })
+    void tunesConntrackInPlaceOfKubeProxyAndKeepsRaisedValues(
+            boolean proxies, String before, String after) throws IOException {
+        var sysctl = "net.netfilter.nf_conntrack_tcp_";
+        var names = "%stimeout_established %1$stimeout_close_wait %1$sbe_liberal".formatted(sysctl);
+        node.exec(
+                "sysctl -qw "
+                        + (names + " ")
+                                .replace(" ", "=%s ")
+                                .strip()
+                                .formatted((Object[]) before.split(" ", -1)));
+        var plan = new SmallFabric("127.0.81.0/24", 2).plan(1);
+
+        assertThat(node.commands().call(ConntrackTable::read)).isNotNull();
+        assertThat(
+                        node.commands()
+                                .call(() ->
+                                        new ConntrackCheck(proxies, ConntrackTable::read)
+                                                .run(plan)))
+                .isNull();
+        assertThat(node.exec("sysctl -n " + names)).isEqualToNormalizingWhitespace(after);
     }
 
     @Test

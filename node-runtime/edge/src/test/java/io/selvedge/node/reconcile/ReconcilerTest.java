@@ -22,6 +22,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests that the reconciler applies only the difference to the plan, in an order that fails closed.
@@ -46,7 +48,7 @@ class ReconcilerTest {
                     faults,
                     warnings,
                     heartbeats,
-                    InstantSource.fixed(Instant.EPOCH));
+                    () -> Instant.EPOCH.plusNanos(nanos.get()));
 
     @Test
     void appliesPlanAndThenDoesNothing() throws IOException {
@@ -139,6 +141,26 @@ class ReconcilerTest {
         assertThat(ip.observe()).contains("unreachable 10.244.0.0/16");
         assertThat(Objects.requireNonNull(ledger.entries().get("ip")).lastCause())
                 .startsWith("drift: fail closed");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, true", "120, false"})
+    void warnsWhileOneResourceIsRepairedFrequently(int seconds, boolean warns) throws IOException {
+        reconciler.reconcile(plan, false);
+        for (int repairs = 0; repairs < 5; repairs++) {
+            assertThat(warnings.active()).isEmpty();
+            nanos.addAndGet(Duration.ofSeconds(seconds).toNanos());
+            ip.drift("unreachable 10.244.0.0/16");
+            reconciler.reconcile(plan, true);
+        }
+        assertThat(
+                        warnings.active()
+                                .toString()
+                                .contains("keeps changing 'unreachable 10.244.0.0/16'"))
+                .isEqualTo(warns);
+        nanos.addAndGet(Duration.ofMinutes(6).toNanos());
+        reconciler.reconcile(plan, true);
+        assertThat(warnings.active()).isEmpty();
     }
 
     @Test

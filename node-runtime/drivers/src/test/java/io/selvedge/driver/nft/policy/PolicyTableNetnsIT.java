@@ -227,6 +227,29 @@ class PolicyTableNetnsIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    void translatedMatchesOnlyConnectionsWhoseDestinationWasReplaced(boolean v6)
+            throws IOException {
+        var client = pod(2, v6);
+        var service = IpAddress.parse(v6 ? "fd96::1" : "10.96.0.1");
+        node.exec(
+                "nft -f -",
+                "table %s proxy { chain pre { type nat hook prerouting priority dstnat; %1$s daddr %s dnat to %s; }; }\n"
+                        .formatted(v6 ? "ip6" : "ip", service, remote(v6)));
+        var all = openPorts(2);
+        all.addAll(isolate(client, Hook.EGRESS, allow(new Match.Translated())));
+        sync(all);
+
+        assertThat(connects(client, remote(v6))).isFalse();
+        // The payload is long enough for the end of the packet to stay the same.
+        assertThat(passes(client, service, CraftedPackets.udp(client, 999, service, 80, 64)))
+                .isTrue();
+        assertThat(passes(remote(v6), client, CraftedPackets.udp(remote(v6), 80, client, 999, 64)))
+                .isTrue();
+        assertThat(table.sync("cni0", CIDRS, all)).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
     void isolatedPodCannotBeReachedOrSendWithUnusualPackets(boolean v6) throws IOException {
         var isolated = pod(2, v6);
         var other = pod(3, v6);

@@ -478,6 +478,38 @@ class ServiceTableNetnsIT extends ServiceTableContract {
     }
 
     @Test
+    void invalidSegmentOfPodDoesNotLeaveThroughUplink() throws IOException {
+        syncAll(tcp(VIP, "10.244.2.10"));
+        var receivers =
+                Map.of(
+                        "192.0.2.2",
+                        host.lan,
+                        "10.244.1.11",
+                        host.secondPod,
+                        "10.244.2.10",
+                        host.peer);
+        // A segment with both SYN and FIN is invalid.
+        var segment =
+                ByteBuffer.allocate(20)
+                        .putShort((short) 5000)
+                        .putShort((short) 80)
+                        .putLong(1)
+                        .putInt(0x5003ffff);
+        var file = Files.write(state.resolve("segment"), segment.array());
+        host.lan.exec("ip route add 10.244.1.0/24 via 192.0.2.1");
+        receivers.forEach((address, receiver) -> {
+            receiver.exec(
+                    "nft -f -",
+                    "table ip seen { chain in { type filter hook prerouting priority raw; tcp sport 5000 counter; }; }\n");
+            host.pod.exec("socat -u OPEN:%s IP4-SENDTO:%s:6".formatted(file, address));
+            assertThat(calls(host.pod, address, 8080, 1)).doesNotContainKeys(REFUSED, TIMED_OUT);
+            assertThat(receiver.exec("nft list table ip seen"))
+                    .as(address)
+                    .contains(receiver.equals(host.lan) ? "packets 0 " : "packets 1 ");
+        });
+    }
+
+    @Test
     void doesNotResetUntrackedTcpSegment() throws IOException {
         syncAll(tcp(VIP, "10.244.2.10"));
         host.pod.exec(
