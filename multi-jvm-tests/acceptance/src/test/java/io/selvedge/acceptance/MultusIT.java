@@ -62,7 +62,7 @@ class MultusIT {
         assertThat(sh("kubectl get nodes -o wide"))
                 .containsPattern("cloud1 .* containerd://1\\.")
                 .containsPattern("edge1 .* containerd://2\\.");
-        onHost("edge2", "echo orphan >%s10.244.2.99".formatted(LEASES));
+        onHost("edge2", "mkdir -p %1$s && echo orphan >%1$s10.244.2.99".formatted(LEASES));
 
         var released = startPod("first", "edge1");
         assertThat(sh("kubectl get pod first -o yaml"))

@@ -52,7 +52,8 @@ record PolicyFlow(Located client, Located server, @Nullable PortSpan port, Strin
             @Nullable PolicyFlow nodePort) {
         var entry = nodePort == null ? null : nodePort.server().node();
         var source = client;
-        if (entry != null && !entry.equals(server.node())) {
+        // A connection to a NodePort of the client's own node keeps its source.
+        if (entry != null && !entry.equals(server.node()) && !entry.equals(client.node())) {
             source = locator.host(entry);
         } else if (nodePort != null
                 && client.node() != null
