@@ -149,6 +149,7 @@ class MultusIT {
                         "nsenter",
                         "--mount",
                         "--net",
+                        "--pid",
                         "--target=" + lab().kubelet(node).pid(),
                         "bash",
                         "-ec",
