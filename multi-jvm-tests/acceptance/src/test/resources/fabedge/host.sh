@@ -1,6 +1,6 @@
 # Creates the host configuration that the FabEdge agent would create on edge3.
 set -e
-cp /run/debian-plugins/{bridge,host-local,loopback,portmap,bandwidth} /usr/lib/cni
+for directory in /opt/cni/bin /usr/lib/cni; do cp /run/debian-plugins/{bridge,host-local,loopback,portmap,bandwidth} $directory; done # containerd uses the second
 cat >/etc/cni/net.d/fabedge.conflist <<END
 {"cniVersion": "0.3.1", "name": "fabedge", "plugins": [
   {"type": "bridge", "bridge": "br-fabedge", "isDefaultGateway": true, "forceAddress": true, "hairpinMode": true, "mtu": 1400,

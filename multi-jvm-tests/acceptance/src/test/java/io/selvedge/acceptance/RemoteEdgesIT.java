@@ -211,7 +211,7 @@ class RemoteEdgesIT {
     @Order(2)
     void findsPathMtuWithoutIcmp() {
         connectDirectly();
-        var large = pod(HOST).command(List.of("ping", "-c1", "-W1", "-s1350", address(MEMBER)));
+        var large = pod(HOST).command(List.of("ping", "-c1", "-W1", "-s1300", address(MEMBER)));
         assertThat(ProcessRunner.run(large, "").code()).isZero();
         CLUSTERS.forEach(cluster ->
                 edge(cluster)

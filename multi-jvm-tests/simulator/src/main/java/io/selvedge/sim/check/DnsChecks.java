@@ -9,7 +9,6 @@ import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.zone.LocalDnsZones;
 import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.LocalPods;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.paths.PathHealth;
@@ -95,8 +94,7 @@ public final class DnsChecks {
         for (int index = 0; index < addresses.size(); index++) {
             var owner = services.hostOf(addresses.get(index)).subject();
             SafetyInvariants.check(
-                    ServiceChecks.claims(update, owner, service, addresses.get(index))
-                            .noneMatch(LocalPods.Claim.GONE::equals),
+                    !ServiceChecks.isGone(update, spec, owner, service, addresses.get(index)),
                     "DNS answers exclude pods known to be gone",
                     explanation);
             SafetyInvariants.check(

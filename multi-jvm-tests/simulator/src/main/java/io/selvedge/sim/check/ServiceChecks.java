@@ -55,16 +55,18 @@ public record ServiceChecks(SimulatedFabric world) {
             for (var address : chosen) {
                 checkApiIsRespected(node, update, known.spec(), service, address);
                 var owner = hostOf(address).subject();
-                boolean gone =
-                        claims(update, owner, service, address)
-                                .anyMatch(LocalPods.Claim.GONE::equals);
+                boolean gone = isGone(update, known.spec(), owner, service, address);
                 SafetyInvariants.check(
                         !gone && (alive.isEmpty() || health(update, owner) != PathHealth.DOWN),
                         "no endpoint known to be down is selected",
                         () ->
-                                ("node %d routes service %d to %s, while its known"
-                                                + " live endpoints are %s")
-                                        .formatted(node.number(), service, address, alive));
+                                "node %d routes service %d to %s, while it knows the endpoints %s, of which %s are live"
+                                        .formatted(
+                                                node.number(),
+                                                service,
+                                                address,
+                                                known.spec().pods(),
+                                                alive));
             }
         }
     }
@@ -116,7 +118,19 @@ public record ServiceChecks(SimulatedFabric world) {
                                 && health(update, owner) == PathHealth.HEALTHY));
     }
 
-    static Stream<LocalPods.Claim> claims(
+    /** A removed node's pods are listed without a node, and no node may report on such pods. */
+    static boolean isGone(
+            NodeEffect.UpdateServices update,
+            ServiceSpec spec,
+            Subject owner,
+            int service,
+            IpAddress address) {
+        return claims(update, owner, service, address).anyMatch(LocalPods.Claim.GONE::equals)
+                && spec.pods().stream()
+                        .noneMatch(pod -> pod.node() == null && address.equals(pod.address()));
+    }
+
+    private static Stream<LocalPods.Claim> claims(
             NodeEffect.UpdateServices update, Subject hostNode, int service, IpAddress address) {
         return update.view().pods(hostNode).entries().stream()
                 .filter(entry ->

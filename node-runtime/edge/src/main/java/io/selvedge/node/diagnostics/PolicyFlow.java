@@ -38,8 +38,13 @@ record PolicyFlow(Located client, Located server, @Nullable PortSpan port, Strin
         }
         return flow.server().pod() == null && flow.server().node() != null
                 ? flow.withNote(
-                        "policies see %s at the address %s"
-                                .formatted(flow.server().name(), flow.addresses().getLast()))
+                        "policies see %s at the address %s%s"
+                                .formatted(
+                                        flow.server().name(),
+                                        flow.addresses().getLast(),
+                                        flow.addresses().contains(LocalPolicyExplainer.NODE_DNS)
+                                                ? ""
+                                                : "; to check a hostPort, give its pod instead"))
                 : flow;
     }
 
