@@ -27,7 +27,7 @@ import java.util.function.Predicate;
 /**
  * The gateway addresses that a node substitutes for the servers that its pods connect to. The
  * kernel sees only the gateway, so these connections get rules with the verdict for the real
- * server. If a gateway stands for several servers, all of them must be allowed.
+ * server. If a gateway represents several servers, all of them must be allowed.
  *
  * @param hosts the addresses of each remote host, by its gateway address
  */
@@ -41,8 +41,7 @@ public record AddressSubstitutions(List<Relay> relays, SortedMap<IpAddress, Set<
      * A port at several gateways of one IP family that leads to other servers.
      *
      * @param servers the port of each server, by address
-     * @param ownNode whether the servers are on the pod's node, and the port only stands in for
-     *     them
+     * @param ownNode whether the servers are on the pod's node, and the port only replaces them
      */
     public record Relay(
             List<IpAddress> gateways,

@@ -479,9 +479,9 @@ class ManifestsCommandsTest {
      * and returns the option that selects the configuration of that authority.
      */
     private String kubernetes(String objects) throws IOException {
-        var parts = new ArrayList<>(List.of(ManifestReader.read("cluster/shop", objects)));
+        var parts = new ArrayList<>(List.of(ManifestReader.read("cluster/shop", objects, true)));
         for (var file : List.of("fabric.yaml", "nodes.yaml", "communities.yaml")) {
-            parts.add(ManifestReader.read("cluster/" + file, DemoCloudNode.text(file)));
+            parts.add(ManifestReader.read("cluster/" + file, DemoCloudNode.text(file), true));
         }
         var _ =
                 new EffectiveIntentBuilder(directory.resolve("last-good-manifests"), _ -> List.of())

@@ -11,7 +11,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a container runtime reports about its CNI configuration. Only containerd names directories.
+ * The CNI configuration that a container runtime reports. Only containerd names directories.
  *
  * @param confDir the host's directory of CNI configurations; null if it is not reported
  * @param binDirs the host's plugin directories; empty if they are not reported

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Measures a link that stands for the tunnel to a remote connector, and that sends no ICMP errors.
+ * Measures a link that represents the tunnel to a remote connector, and that sends no ICMP errors.
  */
 @Tag("slow")
 class ClusterMtuMonitorNetnsIT {

@@ -187,6 +187,7 @@ class NodeMetricsTest {
      * one tunnel that is down.
      */
     private void populateStatus() throws IOException {
+        statusRegistry.setPodAddresses(2, 250);
         statusRegistry.setIntentSource(() -> Optional.of(new IntentSourceState(2, false)));
         var snapshot =
                 new TrustedPolicies.Snapshot(
