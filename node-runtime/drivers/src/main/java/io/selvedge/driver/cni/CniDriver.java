@@ -17,7 +17,6 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -137,7 +136,8 @@ public final class CniDriver implements Driver<Conflist> {
     public static List<String> requiredPlugins(Path directory) throws IOException {
         var types = new LinkedHashSet<String>();
         var own = directory.resolve(FILE);
-        for (var file : List.of(Objects.requireNonNullElse(overridingFile(directory), own), own)) {
+        var first = overridingFile(directory);
+        for (var file : first == null ? List.of(own) : List.of(first, own)) {
             var config = ConflistJson.read(BoundedFileReader.head(file, MAX_FILE_BYTES));
             for (var plugin :
                     config.get("plugins") instanceof List<?> all ? all : List.of(config)) {
