@@ -216,9 +216,13 @@ class ServicesIT {
         assertThat(fabric.query("edge1", "metrics")).contains("selvedge_dns_gap_seconds 0");
 
         measureDnsDuring("SIGKILL", () -> replaceAgent("-KILL"));
-        assertThat(fabric.query("edge1", "metrics"))
-                .containsPattern("selvedge_dns_gap_seconds [1-9]\\d");
-        assertThat(fabric.log("edge1")).contains(DNS_GAP);
+        // A node is healthy before its DNS server starts, which ends the gap.
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> {
+                    assertThat(fabric.query("edge1", "metrics"))
+                            .containsPattern("selvedge_dns_gap_seconds [1-9]\\d");
+                    assertThat(fabric.log("edge1")).contains(DNS_GAP);
+                });
         fabric.awaitAkkaCluster();
         await().atMost(TIMEOUT)
                 .untilAsserted(() -> {
