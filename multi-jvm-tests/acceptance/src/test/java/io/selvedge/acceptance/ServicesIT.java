@@ -215,6 +215,11 @@ class ServicesIT {
         measureDnsDuring("SIGTERM", () -> replaceAgent("-TERM"));
         assertThat(fabric.query("edge1", "metrics")).contains("selvedge_dns_gap_seconds 0");
 
+        // An agent that is killed before its first heartbeat has no gap to report.
+        await().atMost(TIMEOUT)
+                .until(() ->
+                        fabric.run("edge1", "nft", "list ruleset")
+                                .matches("(?s).*set serving \\{[^}]* expires .*"));
         measureDnsDuring("SIGKILL", () -> replaceAgent("-KILL"));
         // A node is healthy before its DNS server starts, which ends the gap.
         await().atMost(TIMEOUT)
