@@ -218,17 +218,15 @@ class RemoteEdgesIT {
                         .nft(
                                 "table ip narrow { chain path { type filter hook prerouting priority -500; iifname eth0 ip length > 1300 drop; }; }"));
         try {
-            assertThat(
-                            Await.until(
-                                    START_TIMEOUT,
-                                    () ->
-                                            lab.cluster(HOST)
-                                                            .requireStatus(EDGE)
-                                                            .document()
-                                                            .toString()
-                                                            .contains("passes only")
-                                                    && ProcessRunner.run(large, "").code() == 0))
+            // The ping comes first, because an edge without pod traffic rarely measures again.
+            assertThat(Await.until(START_TIMEOUT, () -> ProcessRunner.run(large, "").code() == 0))
                     .isTrue();
+            await(
+                    "doctor shows the small MTU",
+                    () ->
+                            lab.selvedge(HOST, "doctor")
+                                    .replaceAll("\\s+", " ")
+                                    .contains("passes only 1200 bytes"));
             assertThat(packetsThroughConnectors()).isZero();
         } finally {
             CLUSTERS.forEach(cluster -> edge(cluster).nft("delete table ip narrow"));
