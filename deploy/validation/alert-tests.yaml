@@ -89,9 +89,9 @@ tests:
   - { series: 'selvedge_pod_addresses{instance="edge1",state="used"}', values: 100x9 240x30 }
   - { series: 'selvedge_pod_addresses{instance="edge1",state="free"}', values: 152x9 12x30 }
   alert_rule_test:
-  - { alertname: SelvedgeConntrackTableFull, eval_time: 9m }
+  - { alertname: SelvedgeConntrackTableFull, eval_time: 14m }
   - alertname: SelvedgeConntrackTableFull
-    eval_time: 13m
+    eval_time: 16m
     exp_alerts:
     - exp_labels: { severity: critical, instance: edge1 }
       exp_annotations:

@@ -36,7 +36,7 @@ groups:
       description: Check the node's uplink and that UDP ports 500 and 4500 are open. Run 'selvedge doctor' on the node for details.
   - alert: SelvedgeConntrackTableFull
     expr: selvedge_conntrack_entries / (selvedge_conntrack_entries_limit > 0) >= 0.9
-    for: 2m
+    for: 5m
     labels: { severity: critical }
     annotations:
       summary: "The connection tracking table of {{ $labels.instance }} is full or nearly full"

@@ -18,6 +18,8 @@ class AlertRulesIT {
             Set.of(
                     "SelvedgeConfirmationRequired",
                     "SelvedgeIntentUnreadable",
+                    "SelvedgeConntrackTableFull",
+                    "SelvedgePodAddressesLow",
                     "SelvedgeClusterUnreachable",
                     "SelvedgeClusterRelayed",
                     "SelvedgeClusterNotAdmitted",
