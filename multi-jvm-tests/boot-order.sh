@@ -51,10 +51,10 @@ mmdebstrap --quiet --variant=minbase --include=systemd-sysv,udev,dbus,nftables,i
   --include=charon-systemd,libcharon-extra-plugins,libstrongswan-standard-plugins,containerd \
   --include=linux-image-cloud-amd64 bookworm "$guest"
 mkdir "$guest/etc/selvedge"
-cp -a "$work/nodes/edge1" "$guest/etc/selvedge/enrolment"
+cp -a "$work/nodes/edge1" "$guest/etc/selvedge/enrollment"
 cp -a target/dist "$guest/opt/selvedge"
 cp -a "$JAVA_HOME" "$guest/opt/java"
-echo 'selvedge.node { name = edge1, data-dir = /var/lib/selvedge, enrolment = /etc/selvedge/enrolment }' \
+echo 'selvedge.node { name = edge1, data-dir = /var/lib/selvedge, enrollment = /etc/selvedge/enrollment }' \
   >"$guest/etc/selvedge/node.conf"
 
 unit pod sysinit '[Unit]' DefaultDependencies=no '[Service]' 'ExecStartPre=sh -e /opt/pod' \

@@ -80,7 +80,7 @@ public final class LocalEntityClient implements EntityClient, AutoCloseable {
                                                 "WARNING")))
                         .withFallback(ConfigFactory.defaultReference())
                         .resolve();
-        system = ActorSystem.create(Guardian.create(factory), "enrolment", settings);
+        system = ActorSystem.create(Guardian.create(factory), "enrollment", settings);
     }
 
     @Override

@@ -196,7 +196,7 @@ class EnrollmentIT {
 
     /** Runs {@code selvedge join} on the second host, with a new directory for each call. */
     private String join(String token, ExitCode expected) throws IOException, InterruptedException {
-        var at = Files.createTempDirectory(directory, "joined").resolve("enrolment");
+        var at = Files.createTempDirectory(directory, "joined").resolve("enrollment");
         var output = join(token, expected, at);
         if (expected == ExitCode.DONE) {
             assertThat(join(token, ExitCode.FAILED, at)).contains("is already enrolled");
@@ -264,7 +264,7 @@ class EnrollmentIT {
                 config,
                 """
                 selvedge.node {
-                  name = %2$s, data-dir = "%1$s/%2$s", enrolment = "%1$s/enrolled/%2$s"
+                  name = %2$s, data-dir = "%1$s/%2$s", enrollment = "%1$s/enrolled/%2$s"
                   cni { conf-dir = "%1$s/%2$s-cni", ipam-dir = "%1$s/%2$s-ipam" }
                   cni.probe-namespace = %4$s-probe
                   %3$s

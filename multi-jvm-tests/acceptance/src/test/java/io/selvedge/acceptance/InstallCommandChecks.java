@@ -117,7 +117,7 @@ record InstallCommandChecks(LabSession session, ProgressPrinter progress, Path h
     }
 
     void checkReinstallReusesTheAuthority() {
-        var root = "cat /proc/%d/root/etc/selvedge/enrolment/root.pub";
+        var root = "cat /proc/%d/root/etc/selvedge/enrollment/root.pub";
         var before = sh(root.formatted(session.open().process("edge1").pid().orElseThrow()));
         assertThat(selvedge("uninstall --yes"))
                 .contains("the authority's keys and the audit log on cloud1");

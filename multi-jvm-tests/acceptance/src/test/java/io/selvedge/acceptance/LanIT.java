@@ -127,7 +127,7 @@ class LanIT extends SharedDemoLab {
                 StandardOpenOption.APPEND);
         lab.process("cloud1").kill();
         lab.process("cloud1").start();
-        var renewed = lab.files().resolve("nodes/edge1/enrolment/node.crt");
+        var renewed = lab.files().resolve("nodes/edge1/enrollment/node.crt");
         await().atMost(LONG_TIMEOUT).until(() -> Files.exists(renewed));
         fabric.resetAndAwaitStable();
         var pings = List.of(fabric.ping("edge1", "edge2"), fabric.ping("edge3", "cloud1"));

@@ -135,7 +135,7 @@ class OperationsIT {
         var log = files(node).resolve("data/charon/charon.log");
         Files.writeString(
                 log,
-                Files.readString(files(node).resolve("enrolment/ike.key")),
+                Files.readString(files(node).resolve("enrollment/ike.key")),
                 StandardOpenOption.APPEND);
         var zip = directory.resolve(node + ".zip").toString();
         runOnNode(node, "support-bundle", "--to", zip);
@@ -291,10 +291,10 @@ class OperationsIT {
                 "edge3",
                 "kill -STOP %d; ip route del unreachable 10.244.0.0/16"
                         .formatted(fabric.daemon("edge3", "direct").pid()));
-        Files.writeString(files("edge3").resolve("enrolment/records"), "");
+        Files.writeString(files("edge3").resolve("enrollment/records"), "");
         runOnNode("edge3", "node", "uninstall", "--purge");
         assertThat(difference("edge3")).isEmpty();
-        assertThat(List.of("enrolment", "data", "node.conf"))
+        assertThat(List.of("enrollment", "data", "node.conf"))
                 .noneMatch(name -> Files.exists(files("edge3").resolve(name)));
     }
 

@@ -65,7 +65,7 @@ class ProductionProfileIT {
     }
 
     private Path enrollment(String node) {
-        return Path.of("/proc", lab().kubelet(node).pid(), "root/etc/selvedge/enrolment/root.pub");
+        return Path.of("/proc", lab().kubelet(node).pid(), "root/etc/selvedge/enrollment/root.pub");
     }
 
     private void checkConnectorHasNoKeyOrToken() {

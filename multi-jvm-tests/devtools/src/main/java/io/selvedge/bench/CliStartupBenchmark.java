@@ -57,7 +57,7 @@ record CliStartupBenchmark(GitCheckout current) implements Benchmark {
     private String config(Path dataDir) {
         return """
         selvedge.node {
-          name = cloud1, data-dir = "%1$s", enrolment = "%2$s/enrolled/cloud1"
+          name = cloud1, data-dir = "%1$s", enrollment = "%2$s/enrolled/cloud1"
           intent { folder = "%3$s", registrations = "%2$s/authority/registrations", state = "%2$s/authority" }
         }
         """

@@ -72,7 +72,7 @@ final class EdgeUnderTest implements AutoCloseable {
                 RecordKeyFile.read(
                         nodes.resolve("cloud1/authority/authority.key"),
                         "the lab has no authority");
-        this.connector = NodeIdentity.load(nodes.resolve("cloud1/enrolment"));
+        this.connector = NodeIdentity.load(nodes.resolve("cloud1/enrollment"));
         this.cluster = connector.subject().cluster();
         this.settings = NodeSettings.load(nodes.resolve(EDGE, "node.conf"));
         this.socket =

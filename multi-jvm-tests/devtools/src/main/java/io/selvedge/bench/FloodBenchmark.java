@@ -208,7 +208,8 @@ record FloodBenchmark(
         var file = lab.intentDirectory().resolve("nodes.yaml");
         var scope =
                 new Scope.OfNode(
-                        NodeIdentity.load(lab.files().resolve("nodes/cloud1/enrolment")).subject());
+                        NodeIdentity.load(lab.files().resolve("nodes/cloud1/enrollment"))
+                                .subject());
         var seconds = new ArrayList<Double>();
         for (int i = 0; i < CHANGES; i++) {
             var before = digestOf(lab, scope);

@@ -76,10 +76,10 @@ final class PolicyRecordSender implements AutoCloseable {
         this.authority =
                 RecordKeyFile.read(
                         file(CONNECTOR, "authority/authority.key"), "the lab has no authority");
-        this.connector = NodeIdentity.load(file(CONNECTOR, "enrolment"));
+        this.connector = NodeIdentity.load(file(CONNECTOR, "enrollment"));
         this.controlPort = NodeSettings.load(file(CONNECTOR, "node.conf")).controlPort();
         for (var node : lab.topology().nodeNames()) {
-            subjects.put(node, NodeIdentity.load(file(node, "enrolment")).subject());
+            subjects.put(node, NodeIdentity.load(file(node, "enrollment")).subject());
         }
         this.socket =
                 lab.netns(CONNECTOR).inside(() -> DatagramChannel.open().bind(at(CONNECTOR, 0)));

@@ -222,7 +222,7 @@ class ChartIT {
                 }
                 assertThat(setup.advance()).isNull();
             }
-            assertThat(NodeIdentity.load(host.resolve("enrolment")).grant().roles())
+            assertThat(NodeIdentity.load(host.resolve("enrollment")).grant().roles())
                     .containsExactly(Role.CLOUD);
             assertThat(cluster.kubectl("get", "secrets", "--namespace=selvedge", "-o", "name"))
                     .doesNotContain("authority");

@@ -62,7 +62,7 @@ final class StandaloneAuthority implements AutoCloseable {
                                 directory.resolve("node.conf"),
                                 """
                                 selvedge.node {
-                                  name = node0, data-dir = "%1$s", enrolment = "%2$s/node0"
+                                  name = node0, data-dir = "%1$s", enrollment = "%2$s/node0"
                                   intent { kubernetes = "%3$s", registrations = "%1$s/registrations", state = "%1$s" }
                                   authority { tokens { accepted = on, port = %4$d }, removal-limit = 1 }
                                 }

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 class TokenEnrollmentIT {
     private static final String AUDIENCE = "selvedge.io/beijing";
     private static final int INDIVIDUAL_EDGES = 4;
-    private static final int CONCURRENT_EDGES = Integer.getInteger("enrolment.edges", 5);
+    private static final int CONCURRENT_EDGES = Integer.getInteger("enrollment.edges", 5);
     private static final String MANIFESTS =
             SampleManifests.fabricOf(INDIVIDUAL_EDGES + CONCURRENT_EDGES);
 
@@ -95,7 +95,7 @@ class TokenEnrollmentIT {
         assertThat(directory.resolve("authority/tokens/node1"))
                 .content()
                 .contains(first.recordKey().hex(), second.recordKey().hex());
-        RbacAssertions.assertLeastPrivilege(KUBERNETES.get(), "selvedge-enrolment");
+        RbacAssertions.assertLeastPrivilege(KUBERNETES.get(), "selvedge-enrollment");
     }
 
     @Test
@@ -178,7 +178,7 @@ class TokenEnrollmentIT {
         assertThat(join(tokenOf("node4"), "found").name()).isEqualTo("node4");
     }
 
-    /** The system property {@code enrolment.edges} sets the number of edges. */
+    /** The system property {@code enrollment.edges} sets the number of edges. */
     @Test
     void assignsDistinctAddressesToConcurrentJoins() throws Exception {
         var joins = new ArrayList<Callable<NodeGrant>>();

@@ -94,7 +94,7 @@ final class LabNodeConfigWriter {
         selvedge.node {
           name = %s
           data-dir = "%s"
-          enrolment = "%s"
+          enrollment = "%s"
           control-port = 7946
           cluster-port = 2551
           ipsec { backend = auto, charon = "/usr/sbin/charon-systemd" }

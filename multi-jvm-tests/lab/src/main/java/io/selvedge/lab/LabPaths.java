@@ -180,7 +180,7 @@ record LabPaths(Path base, String lab) {
     }
 
     Path enrollment(String node) {
-        return node(node).resolve("enrolment");
+        return node(node).resolve("enrollment");
     }
 
     Path config(String node) {

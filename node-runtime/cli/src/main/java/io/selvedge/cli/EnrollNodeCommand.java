@@ -172,9 +172,9 @@ final class EnrollNodeCommand implements Callable<Integer> {
         var state = authority.toAbsolutePath();
         out().printf(
                         """
-                          - move each directory to its node as /etc/selvedge/enrolment, and do not keep a copy
+                          - move each directory to its node as /etc/selvedge/enrollment, and do not keep a copy
                           - on each node, create /etc/selvedge/node.conf with the name of that node:
-                              selvedge.node { name = %s, data-dir = /var/lib/selvedge/node, enrolment = /etc/selvedge/enrolment }
+                              selvedge.node { name = %s, data-dir = /var/lib/selvedge/node, enrollment = /etc/selvedge/enrollment }
                           - on the one cloud node that reads the manifests, also add:
                               selvedge.node.intent { folder = "%s", registrations = "%s", state = "%s" }
                               selvedge.node.authority.journal = "%s"

@@ -97,7 +97,8 @@ class AuthorityClientTest {
         var data = Files.createDirectory(directory.resolve(name));
         return Files.writeString(
                 directory.resolve(name + ".conf"),
-                "selvedge.node { name = edge1, data-dir = \"%s\", enrolment = x }".formatted(data));
+                "selvedge.node { name = edge1, data-dir = \"%s\", enrollment = x }"
+                        .formatted(data));
     }
 
     private LineServer startServer(String name) throws IOException {

@@ -235,7 +235,7 @@ class AuthorityCommandTest {
      */
     private void createCloudNode(String name, RecordKeyPair rootKeys) throws IOException {
         var home = Files.createDirectory(directory.resolve(name));
-        var enrollment = Files.createDirectory(home.resolve("enrolment"));
+        var enrollment = Files.createDirectory(home.resolve("enrollment"));
         Files.writeString(enrollment.resolve("root.pub"), rootKeys.recordKey().hex() + "\n");
         AtomicFile.writeSecret(enrollment.resolve("record.key"), keysOf("cloud1").toPem());
         var trusted =
@@ -250,7 +250,7 @@ class AuthorityCommandTest {
                 selvedge.node {
                   name = cloud1
                   data-dir = "%1$s/data"
-                  enrolment = "%1$s/enrolment"
+                  enrollment = "%1$s/enrollment"
                   intent { folder = "%1$s", registrations = "%1$s", state = "%1$s" }
                 }
                 """
@@ -292,7 +292,7 @@ class AuthorityCommandTest {
     }
 
     private View view(String node) throws IOException {
-        var records = RecordBundleFile.read(directory.resolve(node).resolve("enrolment/records"));
+        var records = RecordBundleFile.read(directory.resolve(node).resolve("enrollment/records"));
         return View.of(
                 records.stream().flatMap(record -> record.decode().stream()).toList(),
                 root.recordKey());

@@ -68,7 +68,7 @@ class InviteCommandTest {
                 temp.resolve("node.conf"),
                 """
                 selvedge.node {
-                  name = cloud1, data-dir = "%1$s/data", enrolment = "%1$s/cloud1"
+                  name = cloud1, data-dir = "%1$s/data", enrollment = "%1$s/cloud1"
                   intent { folder = "%1$s/intent", state = "%1$s/authority" }
                   intent.registrations = "%1$s/authority/registrations"
                   authority.journal = h2

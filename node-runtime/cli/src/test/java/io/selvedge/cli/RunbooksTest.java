@@ -71,7 +71,7 @@ class RunbooksTest {
         assertThat(fabric.view("edge1").grants())
                 .as("no grant is republished")
                 .isEqualTo(grantsBeforeMove);
-        for (var left : List.of(CONFIG, "/etc/selvedge/enrolment", AUTHORITY)) {
+        for (var left : List.of(CONFIG, "/etc/selvedge/enrollment", AUTHORITY)) {
             assertThat(hostPath("cloud1", left))
                     .as("files from which a second authority could start")
                     .doesNotExist();
@@ -99,7 +99,7 @@ class RunbooksTest {
         fabric.cutOff("edge2", "edge3");
         deleteAuthorityDirectory();
         for (var node : cloud) {
-            Files.delete(hostPath(node, "/etc/selvedge/enrolment/authority.key"));
+            Files.delete(hostPath(node, "/etc/selvedge/enrollment/authority.key"));
         }
         runSection("Replace a lost or stolen authority key");
         assertThat(granted("cloud1")).as("grants under a new authority key").isEqualTo(granted);
@@ -114,7 +114,7 @@ class RunbooksTest {
                 .hasContent(issuer);
         var next = RunbookFabric.replaceIssuer(hostPath("cloud1", AUTHORITY));
         runSection("Recover from a lost CA");
-        assertThat(RunbookFabric.issuer(hostPath("cloud1", "/etc/selvedge/enrolment")))
+        assertThat(RunbookFabric.issuer(hostPath("cloud1", "/etc/selvedge/enrollment")))
                 .isEqualTo(next);
     }
 
@@ -339,7 +339,7 @@ class RunbooksTest {
     }
 
     private void installEnrollment(String node) throws IOException {
-        var enrollment = hostPath(node, "/etc/selvedge/enrolment");
+        var enrollment = hostPath(node, "/etc/selvedge/enrollment");
         Files.createDirectories(enrollment.resolveSibling(""));
         Files.move(hosts.resolve("enrolled").resolve(node), enrollment);
         Files.writeString(hostPath(node, CONFIG), config(node, ""));
@@ -372,11 +372,11 @@ class RunbooksTest {
     }
 
     private String config(String node, String more) {
-        return "selvedge.node { name = %s, data-dir = \"%s\", enrolment = \"%s\" }%n%s"
+        return "selvedge.node { name = %s, data-dir = \"%s\", enrollment = \"%s\" }%n%s"
                 .formatted(
                         node,
                         hostPath(node, "/var/lib/selvedge/node"),
-                        hostPath(node, "/etc/selvedge/enrolment"),
+                        hostPath(node, "/etc/selvedge/enrollment"),
                         more);
     }
 

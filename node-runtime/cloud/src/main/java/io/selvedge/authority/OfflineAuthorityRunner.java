@@ -46,7 +46,7 @@ import java.util.TreeSet;
  */
 public final class OfflineAuthorityRunner {
     /** The name under which offline enrollment registers as a user of the journal. */
-    private static final String JOURNAL_USER = "enrolment";
+    private static final String JOURNAL_USER = "enrollment";
 
     /**
      * The maximum size of the policy records in an enrollment. Above it, a node receives only the

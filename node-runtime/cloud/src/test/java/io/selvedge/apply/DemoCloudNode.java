@@ -50,7 +50,7 @@ public record DemoCloudNode(Path directory) {
                 selvedge.node {
                   name = cloud1
                   data-dir = "%1$s"
-                  enrolment = "%1$s/enrolled/cloud1"
+                  enrollment = "%1$s/enrolled/cloud1"
                   intent {
                     folder = "%1$s/manifests"
                     registrations = "%1$s/authority/registrations"

@@ -47,7 +47,7 @@ class NodeAnswersTest {
 
     private String answer(String line) throws IOException {
         var file = directory.resolve("node.conf");
-        Files.writeString(file, "selvedge.node { name = node1, data-dir = /d, enrolment = /e }");
+        Files.writeString(file, "selvedge.node { name = node1, data-dir = /d, enrollment = /e }");
         var statusRegistry = new StatusRegistry();
         var status =
                 new NodeStatusBuilder(

@@ -101,7 +101,7 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
             return "the authority Secret: run 'kubectl -n selvedge create secret generic"
                     + " authority --from-file=DIRECTORY'";
         }
-        var enrollment = config.resolveSibling("enrolment");
+        var enrollment = config.resolveSibling("enrollment");
         if (Files.notExists(enrollment)) {
             var nodes = new ArrayList<>(separate ? connectors : List.of());
             nodes.add(node);
@@ -117,7 +117,7 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
                 config,
                 """
                 selvedge.node {
-                  name = "%1$s", data-dir = "%2$s", enrolment = "%3$s"
+                  name = "%1$s", data-dir = "%2$s", enrollment = "%3$s"
                   intent { kubernetes = in-cluster, state = "%4$s", registrations = "%4$s/registrations" }
                   authority { journal = "h2:%4$s/journal", tokens.accepted = on }
                 }

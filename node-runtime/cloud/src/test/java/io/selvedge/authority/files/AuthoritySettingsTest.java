@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the defaults and error messages of the settings that only cloud nodes read. */
 class AuthoritySettingsTest {
     private static final String MINIMAL_CONFIG =
-            "selvedge.node { name = cloud1, data-dir = /d, enrolment = /e }\n";
+            "selvedge.node { name = cloud1, data-dir = /d, enrollment = /e }\n";
 
     @TempDir private Path directory = Path.of("");
 

@@ -67,7 +67,7 @@ public final class JoinCommand implements Callable<Integer> {
     @Option(
             names = "--folder",
             paramLabel = "DIR",
-            defaultValue = "/etc/selvedge/enrolment",
+            defaultValue = "/etc/selvedge/enrollment",
             description =
                     "Directory to create for the node's keys, certificates and"
                             + " initial records (default: ${DEFAULT-VALUE}).")
@@ -167,7 +167,7 @@ public final class JoinCommand implements Callable<Integer> {
         }
         var config = config();
         var settings =
-                "selvedge.node { name = %s, data-dir = /var/lib/selvedge/node, enrolment = \"%s\" }"
+                "selvedge.node { name = %s, data-dir = /var/lib/selvedge/node, enrollment = \"%s\" }"
                         .formatted(node, directory.toAbsolutePath());
         if (!Files.exists(config)) {
             AtomicFile.write(config, settings + "\n");

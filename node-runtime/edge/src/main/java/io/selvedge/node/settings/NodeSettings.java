@@ -118,7 +118,7 @@ public record NodeSettings(
         return new NodeSettings(
                 required(config, "name"),
                 Path.of(required(config, "data-dir")),
-                Path.of(required(config, "enrolment")),
+                Path.of(required(config, "enrollment")),
                 port(config, "control-port"),
                 config.getBoolean("lan.announce")
                         ? new LanSettings(port(config, "lan.port"))

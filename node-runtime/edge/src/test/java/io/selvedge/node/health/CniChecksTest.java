@@ -178,7 +178,7 @@ class CniChecksTest {
         var text =
                 """
                 selvedge.node {
-                  name = edge1, data-dir = /d, enrolment = /e
+                  name = edge1, data-dir = /d, enrollment = /e
                   services { root = "%s", runtimes = [/absent, /cri, /second-cri] }
                   cni { conf-dir = "%1$s/etc/cni/net.d", bin-dir = "%1$s/opt/cni/bin", detect = %s }
                 }

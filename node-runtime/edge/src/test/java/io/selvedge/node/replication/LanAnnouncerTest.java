@@ -32,7 +32,7 @@ class LanAnnouncerTest {
         var settings =
                 Files.writeString(
                         directory.resolve("node.conf"),
-                        "selvedge.node { name = a, data-dir = /d, enrolment = /e, lan.port = %d }"
+                        "selvedge.node { name = a, data-dir = /d, enrollment = /e, lan.port = %d }"
                                 .formatted(PORT));
         var fabric = new SmallFabric("127.0.89.0/24", 2);
         var lan =

@@ -175,7 +175,7 @@ class ReplicationActorTest {
         try {
             Files.writeString(
                     file,
-                    "selvedge.node { name = %s, data-dir = \"%s\", enrolment = /e, control-port = %d, lan.announce = off }"
+                    "selvedge.node { name = %s, data-dir = \"%s\", enrollment = /e, control-port = %d, lan.announce = off }"
                             .formatted(
                                     name, Files.createDirectories(directory.resolve(name)), port));
         } catch (IOException full) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the default node settings and the error messages for invalid settings. */
 class NodeSettingsTest {
     private static final String MINIMAL_CONFIG =
-            "selvedge.node { name = edge1, data-dir = /d, enrolment = /e }\n";
+            "selvedge.node { name = edge1, data-dir = /d, enrollment = /e }\n";
 
     @TempDir private Path directory = Path.of("");
 
@@ -52,7 +52,7 @@ class NodeSettingsTest {
 
     @Test
     void reportsInvalidSetting() {
-        assertThatThrownBy(() -> load("selvedge.node { data-dir = /d, enrolment = /e }"))
+        assertThatThrownBy(() -> load("selvedge.node { data-dir = /d, enrollment = /e }"))
                 .hasMessageContaining("selvedge.node.name must be set");
         assertThatThrownBy(() -> load(MINIMAL_CONFIG + "selvedge.node.control-port = 70000"))
                 .hasMessageContaining("selvedge.node.control-port must be a port from 1 to 65535");

@@ -12,7 +12,7 @@ automountServiceAccountToken: false
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: selvedge-enrolment
+  name: selvedge-enrollment
 rules:
 - apiGroups: [authentication.k8s.io]
   resources: [tokenreviews]
@@ -24,11 +24,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: selvedge-enrolment
+  name: selvedge-enrollment
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: selvedge-enrolment
+  name: selvedge-enrollment
 subjects:
 - kind: ServiceAccount
   name: cloud
