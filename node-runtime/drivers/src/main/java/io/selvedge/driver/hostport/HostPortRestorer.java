@@ -6,6 +6,7 @@ import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.netlink.NetlinkMessage;
 import io.selvedge.driver.nft.LegacyIptables;
+import io.selvedge.driver.nft.NftCommand;
 import io.selvedge.driver.pods.CniResultCache;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.service.RunningPod;
@@ -253,14 +254,14 @@ public final class HostPortRestorer {
 
     /** Returns a warning if the host lacks the programs that portmap runs, or else null. */
     public @Nullable String missingPrograms() {
-        return hostHas("iptables") || hostHas("nft")
+        return hostHas("iptables") || hostHas(NftCommand.PROGRAM)
                 ? null
                 : "pods with a hostPort cannot start, because the host has neither nft nor iptables; install the package nftables";
     }
 
     private String listTable(boolean v6, String table) throws IOException {
-        var command = List.of("nft", "list", "table", v6 ? "ip6" : "ip", table);
-        return commands.attempt(Map.of(), "", command).stdout();
+        return new NftCommand(commands)
+                .listIfPresent("table %s %s".formatted(v6 ? "ip6" : "ip", table));
     }
 
     private void portmap(String verb, Sandbox sandbox) throws IOException {

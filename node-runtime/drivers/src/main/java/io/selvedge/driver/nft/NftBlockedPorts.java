@@ -109,7 +109,7 @@ public record NftBlockedPorts(CommandRunner commands, String bridge) {
     public List<NftPacketTracer.Drop> foreignForwardChains(boolean v6) throws IOException {
         var chains = new ArrayList<NftPacketTracer.Drop>();
         var table = "";
-        var line = FORWARD_CHAIN.matcher(commands.run("", "nft", "list chains"));
+        var line = FORWARD_CHAIN.matcher(new NftCommand(commands).list("chains"));
         while (line.find()) {
             if (line.group(1) != null) {
                 table = line.group(1);

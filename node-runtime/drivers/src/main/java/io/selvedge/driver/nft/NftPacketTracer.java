@@ -285,12 +285,7 @@ public final class NftPacketTracer {
      * rule enabled tracing.
      */
     public Results listen(Duration time) throws IOException {
-        var seconds = Double.toString(time.toMillis() / 1e3);
-        var runner = new CommandRunner(commands.prefix(), commands.timeout().plus(time));
-        var output =
-                runner.attempt(
-                        Map.of(), "", List.of("timeout", seconds, "nft", "monitor", "trace"));
-        return read(output.stdout().lines().toList());
+        return read(new NftCommand(commands).monitorTrace(time));
     }
 
     /**

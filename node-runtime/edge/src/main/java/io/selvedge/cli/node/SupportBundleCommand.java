@@ -8,6 +8,7 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ipsec.CharonSettings;
+import io.selvedge.driver.nft.NftCommand;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.node.diagnostics.FlightRecordWriter;
 import io.selvedge.node.settings.NodeSettings;
@@ -155,7 +156,7 @@ public final class SupportBundleCommand implements Callable<Integer> {
         sources.put("host/routes.txt", outputOf(host, "ip", "route", "show", "table", "all"));
         sources.put("host/rules.txt", outputOf(host, "ip", "rule"));
         sources.put("host/rules6.txt", outputOf(host, "ip", "-6", "rule"));
-        sources.put("host/nftables.txt", outputOf(host, "nft", "list", "ruleset"));
+        sources.put("host/nftables.txt", () -> new NftCommand(host).list("ruleset"));
         sources.put(
                 "host/sysctl.txt",
                 outputOf(

@@ -7,6 +7,7 @@ import io.selvedge.dns.resolve.DnsProbeMessage;
 import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.nft.NftCommand;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.Drop;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
@@ -215,7 +216,10 @@ record PodDnsProbe(CommandRunner host, ProbeNamespace pod) {
         }
         if (drop.table().matches("ip6? (filter|raw|mangle)")) {
             var ufwChain = pods.isV6() ? "ufw6-user-input" : "ufw-user-input";
-            if (inbound && run("nft", "list chain " + drop.table() + " " + ufwChain).exit() == 0) {
+            if (inbound
+                    && !new NftCommand(host)
+                            .listIfPresent("chain " + drop.table() + " " + ufwChain)
+                            .isEmpty()) {
                 return "ufw prepend allow from %s to any port 53".formatted(pods);
             }
             // Tables with these names and lower-case chains are usually written with nft(8).
