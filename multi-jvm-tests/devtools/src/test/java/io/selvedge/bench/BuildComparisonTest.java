@@ -5,7 +5,7 @@ package io.selvedge.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.bench.Measurement.Unit;
-import io.selvedge.cli.support.OutputOption;
+import io.selvedge.json.Json;
 import io.selvedge.node.testing.JsonSchemas;
 import java.util.List;
 import java.util.Map;
@@ -47,7 +47,7 @@ class BuildComparisonTest {
                         new BuildComparison(CURRENT, null))) {
             assertThat(
                             JsonSchemas.violations(
-                                    "bench.schema.json", OutputOption.json(compared.document())))
+                                    "bench.schema.json", Json.pretty(compared.document())))
                     .isEmpty();
         }
     }

@@ -3,8 +3,8 @@
 package io.selvedge.lab;
 
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.OutputOption;
 import io.selvedge.intent.IntentAssembler;
+import io.selvedge.json.Json;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.Intent;
 import java.io.IOException;
@@ -55,8 +55,7 @@ public final class HelmInstaller {
         var connector = connector(fabric);
         linkTools();
         Files.writeString(
-                directory.resolve("values.yaml"),
-                OutputOption.json(Map.of("cluster", values(fabric))));
+                directory.resolve("values.yaml"), Json.pretty(Map.of("cluster", values(fabric))));
         var kubernetes = LabKubernetes.of(paths, lab.fabric());
         kubernetes.runKubectl("label", "node", connector, IntentAssembler.CONNECTOR_LABEL + "-");
         var commands =

@@ -5,7 +5,7 @@ package io.selvedge.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.cli.support.OutputOption;
+import io.selvedge.json.Json;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.sim.link.LinkProfile;
 import java.io.IOException;
@@ -54,9 +54,7 @@ class StatusSchemaTest {
                                         NetworkPartition.of("edge1", "edge4"))),
                         new TreeMap<>(Map.of("plant-a", LinkProfile.parse("4g loss=10%"))),
                         0);
-        assertThat(
-                        JsonSchemas.violations(
-                                "status.schema.json", OutputOption.json(status.document())))
+        assertThat(JsonSchemas.violations("status.schema.json", Json.pretty(status.document())))
                 .isEmpty();
         assertThat(status.table())
                 .contains("shaped links: plant-a 4g loss=10%")

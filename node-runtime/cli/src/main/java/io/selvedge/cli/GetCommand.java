@@ -6,11 +6,11 @@ import io.selvedge.apply.KindNames;
 import io.selvedge.apply.ObjectStatus;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.NamespaceOption;
-import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WatchOption;
 import io.selvedge.cli.support.YamlText;
+import io.selvedge.json.Json;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -177,7 +177,7 @@ final class GetCommand implements Callable<Integer> {
                             .map(each -> each.reference() + "\n")
                             .collect(Collectors.joining());
             case json ->
-                    OutputOption.json(
+                    Json.pretty(
                             Map.of("objects", objects.stream().map(ListedObject::fields).toList()));
             case yaml -> objects.stream().map(GetCommand::yaml).collect(Collectors.joining());
         };

@@ -171,7 +171,7 @@ final class HistoryCommand implements Callable<Integer> {
                         .toList();
         if (follow && output.isStructured()) {
             for (var entry : entries) {
-                out.print(output.streamItem(entry));
+                out.print(output.streamItem(entry.fields()));
             }
             out.flush();
         } else {

@@ -264,11 +264,6 @@ final class ClusterJoinRegistrar {
             ClusterProfile profile,
             ClusterSetState state)
             throws JoinRejectedException {
-        if (ranges.translation().translates() && !request.canTranslate()) {
-            throw new JoinRejectedException(
-                    "cluster %s needs address translation, which its release does not support; upgrade all its nodes, then use the same token again"
-                            .formatted(request.cluster()));
-        }
         // A cluster that has missed its removal still lists the prefixes of its previous admission.
         // Nodes would reject that profile, and a newer one can arrive only through a tunnel.
         var before = state.members().get(request.cluster());

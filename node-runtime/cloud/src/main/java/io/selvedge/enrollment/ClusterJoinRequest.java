@@ -35,8 +35,6 @@ import java.util.stream.Stream;
  *     {@code root}
  * @param proof the signature of the profile's writer over all other components and the host's
  *     identity. A profile is public, so it alone does not prove who sent the request.
- * @param canTranslate false for a cluster of a release without address translation. The proof does
- *     not cover it, so that hosts of such a release still accept the request.
  */
 record ClusterJoinRequest(
         ClusterRanges ranges,
@@ -44,8 +42,7 @@ record ClusterJoinRequest(
         Bytes secret,
         RecordPublicKey root,
         SignedRecord profile,
-        Bytes proof,
-        boolean canTranslate) {
+        Bytes proof) {
 
     /** The maximum size of a request in bytes, which allows for the largest profile. */
     static final int SIZE_MAX = 64 * 1024;
@@ -89,9 +86,9 @@ record ClusterJoinRequest(
         var secret = token.invitation().secret();
         var unsigned =
                 new ClusterJoinRequest(
-                        ranges, limits, secret, root, profile, Bytes.of(new byte[0]), true);
+                        ranges, limits, secret, root, profile, Bytes.of(new byte[0]));
         var proof = authority.sign(unsigned.signingInput(token.host(), token.invitation().root()));
-        return new ClusterJoinRequest(ranges, limits, secret, root, profile, proof, true);
+        return new ClusterJoinRequest(ranges, limits, secret, root, profile, proof);
     }
 
     /** Parses the format of {@link #text}, or throws {@link IllegalArgumentException}. */
@@ -110,8 +107,7 @@ record ClusterJoinRequest(
                     fields.bytes("secret"),
                     fields.recordKey("root"),
                     SignedRecord.parse(fields.bytes("profile")),
-                    fields.bytes("proof"),
-                    fields.has("translation"));
+                    fields.bytes("proof"));
         } catch (MalformedRecord malformed) {
             throw new IllegalArgumentException(
                     "the profile is malformed: " + malformed.getMessage(), malformed);
@@ -123,8 +119,7 @@ record ClusterJoinRequest(
     }
 
     String text() {
-        var fields = signedFields().with("proof", proof);
-        return (canTranslate ? fields.with("translation", 1) : fields).text();
+        return signedFields().with("proof", proof).text();
     }
 
     /**

@@ -111,9 +111,6 @@ class ClusterJoinTest {
         var token = host.invite("suzhou");
         assertRejected(() -> equal.join().join(token), "set spec.translateCIDRs to true");
         host.declareSpec("suzhou", "translateCIDRs: true");
-        var earlierRelease = request(equal, token).text().replace("translation=1\n", "");
-        assertRejected(
-                () -> token.post(JoinClient.CLUSTER_JOIN, earlierRelease), "upgrade all its nodes");
 
         equal.join().join(token);
 
@@ -443,8 +440,7 @@ class ClusterJoinTest {
                                 victim.secret(),
                                 earlier.root(),
                                 earlier.profile(),
-                                earlier.proof(),
-                                true),
+                                earlier.proof()),
                         ClusterJoinRequest.sign(
                                 token,
                                 victim.ranges(),
@@ -483,8 +479,7 @@ class ClusterJoinTest {
                                 valid.secret(),
                                 valid.root(),
                                 valid.profile(),
-                                valid.proof(),
-                                true))
+                                valid.proof()))
                 .hasMessageContaining("cluster shanghai has 17 pod CIDRs");
     }
 

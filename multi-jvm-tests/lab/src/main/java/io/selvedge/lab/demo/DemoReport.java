@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab.demo;
 
-import io.selvedge.cli.support.OutputOption;
+import io.selvedge.json.Json;
 import io.selvedge.lab.LabException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,7 +40,7 @@ record DemoReport(List<Result> steps, long clearTextPackets, long sent, long los
         pings.put("sent", sent);
         pings.put("lost", lost);
         all.put("pings", pings);
-        return OutputOption.json(all);
+        return Json.pretty(all);
     }
 
     void write(Path file) {

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab.demo;
 
-import io.selvedge.cli.support.OutputOption;
+import io.selvedge.json.Json;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.ProgressPrinter;
@@ -46,8 +46,7 @@ final class FailureDiagnostics {
             }
             var stepDirectory = Files.createDirectories(directory.resolve("step-" + step));
             Files.writeString(
-                    stepDirectory.resolve("status.json"),
-                    OutputOption.json(lab.snapshot().document()));
+                    stepDirectory.resolve("status.json"), Json.pretty(lab.snapshot().document()));
             for (var node : lab.topology().nodes()) {
                 Files.writeString(
                         stepDirectory.resolve(node.name()), networkState(lab, node.name()));

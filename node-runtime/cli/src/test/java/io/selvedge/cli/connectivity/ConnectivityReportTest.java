@@ -5,7 +5,7 @@ package io.selvedge.cli.connectivity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
-import io.selvedge.cli.support.OutputOption;
+import io.selvedge.json.Json;
 import io.selvedge.node.testing.JsonSchemas;
 import java.io.StringReader;
 import java.time.Duration;
@@ -88,7 +88,7 @@ class ConnectivityReportTest {
     void jsonMatchesTheSchema() {
         var results = new ArrayList<>(ConnectivityPlannerTest.everyKind().plan().preview());
         results.addAll(List.of(PASSED, FAILED));
-        var json = OutputOption.json(report(results.toArray(CheckResult[]::new)).document());
+        var json = Json.pretty(report(results.toArray(CheckResult[]::new)).document());
 
         assertThat(JsonSchemas.violations("connectivity.schema.json", json)).isEmpty();
     }

@@ -73,7 +73,7 @@ public final class DnsLogCommand implements Callable<Integer> {
                 next = query.number("number") + 1;
                 out.print(
                         output.isStructured()
-                                ? output.streamItem(query)
+                                ? output.streamItem(query.fields())
                                 : ROW_FORMAT.formatted(
                                         JsonFieldReader.time(Instant.now()),
                                         query.text("client"),

@@ -2,10 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.support;
 
-import com.fasterxml.jackson.jr.ob.JSON;
-import java.io.IOException;
+import io.selvedge.json.Json;
 import java.io.PrintWriter;
-import java.io.UncheckedIOException;
 import java.util.function.Supplier;
 import picocli.CommandLine.Option;
 
@@ -50,15 +48,15 @@ public final class OutputOption {
                 switch (format) {
                     case text -> Terminal.wrap(text.get());
                     case wide -> Terminal.formatWide(text);
-                    case json -> json(document.get());
+                    case json -> Json.pretty(document.get());
                     case yaml -> YamlText.of(document.get());
                 });
         out.flush();
     }
 
     /** Formats one item of a stream in a structured format: a JSON line or a YAML document. */
-    public String streamItem(JsonFieldReader item) throws IOException {
-        return format == Format.json ? item.line() + "\n" : "---\n" + YamlText.of(item.fields());
+    public String streamItem(Object item) {
+        return format == Format.json ? Json.write(item) + "\n" : "---\n" + YamlText.of(item);
     }
 
     /** Returns the text between two complete results of a command that keeps running. */
@@ -68,19 +66,5 @@ public final class OutputOption {
             case json -> "";
             case yaml -> "---\n";
         };
-    }
-
-    /** Formats a document as pretty-printed JSON with a trailing newline. */
-    public static String json(Object document) {
-        try {
-            return JSON.std
-                            .with(
-                                    JSON.Feature.PRETTY_PRINT_OUTPUT,
-                                    JSON.Feature.WRITE_NULL_PROPERTIES)
-                            .asString(document)
-                    + "\n";
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
-        }
     }
 }

@@ -2,9 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.support;
 
-import com.fasterxml.jackson.jr.ob.JSON;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import io.selvedge.json.Json;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -25,15 +23,11 @@ public final class YamlText {
 
     private YamlText() {}
 
-    /** Returns the YAML form of anything that {@link OutputOption#json} accepts. */
+    /** Returns the YAML form of anything that {@link Json} accepts. */
     public static String of(Object document) {
-        try {
-            var text = new StringBuilder();
-            write(text, JSON.std.anyFrom(OutputOption.json(document)), "");
-            return text.toString();
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
-        }
+        var text = new StringBuilder();
+        write(text, Json.toTree(document), "");
+        return text.toString();
     }
 
     /** Appends a value at the current position, and indents all of its further lines. */

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.driver.PortTester;
 import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.explain.GrantDigest;
+import io.selvedge.json.Json;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Role;
@@ -29,7 +29,6 @@ import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.paths.PeerPath;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -196,24 +195,26 @@ public final class DiagnosticsService {
             case Path(var to) ->
                     to.equals(self.toString())
                             ? ""
-                            : json(pairs.explainLocally(state, to).withoutTranslation().fields());
+                            : Json.write(
+                                    pairs.explainLocally(state, to).withoutTranslation().fields());
             case Check(var revision) ->
-                    json(
+                    Json.write(
                             NodeCheckResult.local(
                                             name(state, self), statusRegistry, state, revision)
                                     .fields());
             case Applied() ->
-                    json(ChangeApplyTimings.local(statusRegistry).fields(System.nanoTime()));
+                    Json.write(ChangeApplyTimings.local(statusRegistry).fields(System.nanoTime()));
             case FlightRecord() ->
                     FlightRecordWriter.answer(
                             statusRegistry.flightRecorder().of(name(state, senderNode)));
             case Endpoints(var service) ->
-                    json(ServiceDiagnostics.local(statusRegistry, state.view(), service));
-            case Lookup(var name, var type) -> json(queryRouter.resolveLocally(state, name, type));
-            case Echo echo -> json(pings.echo(state, echo));
-            case PeerRequest.Connect connect -> json(pings.connect(state, connect));
+                    Json.write(ServiceDiagnostics.local(statusRegistry, state.view(), service));
+            case Lookup(var name, var type) ->
+                    Json.write(queryRouter.resolveLocally(state, name, type));
+            case Echo echo -> Json.write(pings.echo(state, echo));
+            case PeerRequest.Connect connect -> Json.write(pings.connect(state, connect));
             case PeerRequest.Policy policy ->
-                    json(
+                    Json.write(
                             new LocalPolicyExplainer(state, statusRegistry.policyState())
                                     .explain(policy)
                                     .fields(policy.direction(), name(state, self)));
@@ -376,14 +377,6 @@ public final class DiagnosticsService {
         var answer = new LinkedHashMap<String, Object>();
         answer.put("status", status);
         answer.put("body", body);
-        return json(answer);
-    }
-
-    static String json(Map<String, ? extends @Nullable Object> fields) {
-        try {
-            return JSON.std.with(JSON.Feature.WRITE_NULL_PROPERTIES).asString(fields);
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
-        }
+        return Json.write(answer);
     }
 }

@@ -7,6 +7,7 @@ import static io.selvedge.model.EnumNames.lower;
 
 import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.driver.nft.DropCounters;
+import io.selvedge.json.Json;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.model.Subject;
 import io.selvedge.node.metrics.CertificateDates;
@@ -72,7 +73,7 @@ public final class NodeStatusBuilder {
     }
 
     public String json() {
-        return DiagnosticsService.json(document());
+        return Json.write(document());
     }
 
     /** Returns the Prometheus metrics for the same status data. */
