@@ -24,6 +24,29 @@
     <finalName>simulator</finalName>
     <plugins>
       <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <!-- The simulator shares some fakes with the tests of the drivers. It compiles them itself, because it is also built without tests. -->
+              <compileSourceRoots>
+                <root>${project.basedir}/src/main/java</root>
+                <root>${project.basedir}/../../node-runtime/drivers/src/test/java</root>
+              </compileSourceRoots>
+              <includes>
+                <include>io/selvedge/sim/**/*.java</include>
+                <include>io/selvedge/disk/InMemoryFile.java</include>
+                <include>io/selvedge/disk/InMemoryFileStorage.java</include>
+                <include>io/selvedge/driver/memory/MemoryPolicyTable.java</include>
+                <include>io/selvedge/driver/memory/MemoryServiceTable.java</include>
+                <include>io/selvedge/driver/memory/package-info.java</include>
+              </includes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
