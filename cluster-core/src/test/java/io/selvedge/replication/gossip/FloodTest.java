@@ -39,8 +39,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests how much work an authorized node can cause on a connector of 10,000 nodes by sending one
- * message type at the highest admitted rate. This test counts the work, and {@code selvedge bench
- * flood} measures its duration.
+ * message type at the highest admitted rate. The test counts the work and does not time it.
  */
 class FloodTest {
     private static final NeighbourInfo AUTHORITY_INFO =

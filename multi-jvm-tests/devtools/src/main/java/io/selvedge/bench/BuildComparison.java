@@ -71,8 +71,7 @@ record BuildComparison(MeasurementSeries current, @Nullable MeasurementSeries ba
         if (before.value() == 0) {
             return "-";
         }
-        return (before.isLowerBound() ? "below " : "")
-                + String.format(Locale.ROOT, "%.2f", now.value() / before.value());
+        return String.format(Locale.ROOT, "%.2f", now.value() / before.value());
     }
 
     /** Returns the results as the JSON document that {@code docs/reference/cli.md} describes. */
@@ -86,9 +85,7 @@ record BuildComparison(MeasurementSeries current, @Nullable MeasurementSeries ba
                     continue;
                 }
                 double ratio = current.medians().get(i).value() / before.get(i).value();
-                ratios.put(
-                        before.get(i).name() + (before.get(i).isLowerBound() ? "AtMost" : ""),
-                        Math.round(ratio * 1_000) / 1_000.0);
+                ratios.put(before.get(i).name(), Math.round(ratio * 1_000) / 1_000.0);
             }
             document.put("ratios", ratios);
             document.put("baseline", baseline.document());

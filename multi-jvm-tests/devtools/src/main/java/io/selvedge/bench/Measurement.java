@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
+import java.util.List;
 import java.util.Locale;
 
 /**
@@ -21,16 +22,18 @@ public record Measurement(String name, String label, Unit unit, double value) {
         /** Milliseconds of CPU time per second. */
         MILLISECONDS,
         SECONDS,
-        /** A lower bound in seconds, used when the benchmark timed out before the awaited event. */
-        SECONDS_AT_LEAST,
         /** A count per second. */
         RATE,
         /** The quotient of two values with the same unit. */
         RATIO
     }
 
-    boolean isLowerBound() {
-        return unit == Unit.SECONDS_AT_LEAST;
+    /** Returns a percentile by the nearest-rank method. */
+    static double percentile(List<Double> samples, int percent) {
+        return samples.stream()
+                .sorted()
+                .toList()
+                .get(Math.ceilDiv(samples.size() * percent, 100) - 1);
     }
 
     Measurement withValue(double newValue) {
@@ -46,7 +49,7 @@ public record Measurement(String name, String label, Unit unit, double value) {
             case BYTES, COUNT -> Math.round(value);
             case MEBIBYTES, LATENCY_MILLIS, MILLISECONDS, RATE, RATIO ->
                     Math.round(value * 1_000) / 1_000.0;
-            case SECONDS, SECONDS_AT_LEAST -> Math.round(value * 10_000) / 10_000.0;
+            case SECONDS -> Math.round(value * 10_000) / 10_000.0;
         };
     }
 
@@ -61,7 +64,6 @@ public record Measurement(String name, String label, Unit unit, double value) {
                     value < 0.1
                             ? String.format(Locale.ROOT, "%.1f ms", value * 1_000)
                             : String.format(Locale.ROOT, "%.2f s", value);
-            case SECONDS_AT_LEAST -> String.format(Locale.ROOT, "above %.0f s", value);
             case RATE -> String.format(Locale.ROOT, "%.1f /s", value);
             case RATIO -> String.format(Locale.ROOT, "%.2f", value);
         };

@@ -27,12 +27,7 @@ record MeasurementSeries(String build, List<List<Measurement>> rounds) {
         int middle = values.length / 2;
         double value =
                 values.length % 2 == 1 ? values[middle] : (values[middle - 1] + values[middle]) / 2;
-        return rounds.stream()
-                .map(round -> round.get(quantity))
-                .filter(Measurement::isLowerBound)
-                .findFirst()
-                .orElse(rounds.getFirst().get(quantity))
-                .withValue(value);
+        return rounds.getFirst().get(quantity).withValue(value);
     }
 
     Map<String, Object> document() {
@@ -45,10 +40,7 @@ record MeasurementSeries(String build, List<List<Measurement>> rounds) {
 
     private static Map<String, Object> values(List<Measurement> measurements) {
         var values = new LinkedHashMap<String, Object>();
-        measurements.forEach(measurement ->
-                values.put(
-                        measurement.name() + (measurement.isLowerBound() ? "AtLeast" : ""),
-                        measurement.rounded()));
+        measurements.forEach(measurement -> values.put(measurement.name(), measurement.rounded()));
         return values;
     }
 }

@@ -83,12 +83,12 @@ final class PodStartMeter implements AutoCloseable {
                         "newAddressP99Seconds",
                         "peer's new address allowed in a partition, p99",
                         Unit.SECONDS,
-                        ClusterSetBenchmark.percentile(seconds, 99)),
+                        Measurement.percentile(seconds, 99)),
                 new Measurement(
                         "newAddressMedianSeconds",
                         "  median",
                         Unit.SECONDS,
-                        ClusterSetBenchmark.percentile(seconds, 50)));
+                        Measurement.percentile(seconds, 50)));
     }
 
     /** Restarts four pods concurrently, and counts the forbidden packets from and to them. */
@@ -119,12 +119,12 @@ final class PodStartMeter implements AutoCloseable {
                         "podStartP99Seconds",
                         "  time until the first allowed packet, p99",
                         Unit.SECONDS,
-                        ClusterSetBenchmark.percentile(List.copyOf(startSeconds), 99)),
+                        Measurement.percentile(List.copyOf(startSeconds), 99)),
                 new Measurement(
                         "podStartMedianSeconds",
                         "  time until the first allowed packet, median",
                         Unit.SECONDS,
-                        ClusterSetBenchmark.percentile(List.copyOf(startSeconds), 50)));
+                        Measurement.percentile(List.copyOf(startSeconds), 50)));
     }
 
     /**

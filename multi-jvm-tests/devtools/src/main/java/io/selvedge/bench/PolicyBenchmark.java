@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import static io.selvedge.bench.ClusterSetBenchmark.percentile;
+import static io.selvedge.bench.Measurement.percentile;
 import static io.selvedge.bench.SyntheticPolicies.CLIENT;
 import static io.selvedge.bench.SyntheticPolicies.EDGE;
 import static io.selvedge.bench.SyntheticPolicies.OPEN_PORT;

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 
 /**
@@ -178,7 +179,12 @@ record WeakLinksBenchmark(Path manifests, Duration perProfile, int times, Progre
         example.shape("4g loss=%d%%".formatted(lossPercent));
         var seconds = new ArrayList<Double>();
         for (int i = 0; i < times; i++) {
-            ClusterSetBenchmark.sleepWithJitter(Duration.ofSeconds(5));
+            // The random part keeps the change from being synchronized with probes and gossip.
+            Await.sleep(
+                    Duration.ofSeconds(5)
+                            .plusMillis(
+                                    ThreadLocalRandom.current()
+                                            .nextLong(Duration.ofMillis(500).toMillis())));
             seconds.add(example.readdress(firstHost + i).toMillis() / 1e3);
         }
         progress.print(
@@ -189,6 +195,6 @@ record WeakLinksBenchmark(Path manifests, Duration perProfile, int times, Progre
                 "99th percentile of the outage after a new address, at %d%% loss"
                         .formatted(lossPercent),
                 Unit.SECONDS,
-                ClusterSetBenchmark.percentile(seconds, 99));
+                Measurement.percentile(seconds, 99));
     }
 }

@@ -10,6 +10,7 @@ import io.selvedge.node.testing.JsonSchemas;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
 
@@ -53,18 +54,11 @@ class BuildComparisonTest {
     }
 
     @Test
-    void reportsTimedOutMeasurementAsBound() {
-        var timedOut = new Measurement("quiet", "all answer", Unit.SECONDS_AT_LEAST, 900);
-        var completed = new Measurement("quiet", "all answer", Unit.SECONDS, 180);
-        var compared =
-                new BuildComparison(
-                        new MeasurementSeries("now", List.of(List.of(completed))),
-                        new MeasurementSeries(
-                                "then",
-                                List.of(List.of(completed.withValue(900)), List.of(timedOut))));
-
-        assertThat(compared.document().get("ratios")).isEqualTo(Map.of("quietAtMost", 0.2));
-        assertThat(compared.table()).contains("above 900 s", "below 0.20");
+    void reportsLargestSampleAsP99OfFewSamples() {
+        var hundred = IntStream.rangeClosed(1, 100).mapToObj(i -> 101.0 - i).toList();
+        assertThat(Measurement.percentile(hundred, 99)).isEqualTo(99);
+        assertThat(Measurement.percentile(hundred, 50)).isEqualTo(50);
+        assertThat(Measurement.percentile(List.of(3.0, 1.0, 2.0), 99)).isEqualTo(3);
     }
 
     @Test
