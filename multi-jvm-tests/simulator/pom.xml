@@ -34,6 +34,7 @@
                 <root>${project.basedir}/src/main/java</root>
                 <root>${project.basedir}/../../node-runtime/drivers/src/test/java</root>
               </compileSourceRoots>
+              <implicit>none</implicit>
               <includes>
                 <include>io/selvedge/sim/**/*.java</include>
                 <include>io/selvedge/disk/InMemoryFile.java</include>

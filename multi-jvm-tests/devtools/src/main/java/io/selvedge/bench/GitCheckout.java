@@ -105,10 +105,6 @@ public final class GitCheckout implements AutoCloseable {
         return name;
     }
 
-    boolean isBaseline() {
-        return kind != Kind.CURRENT;
-    }
-
     public Path file(String path) {
         return directory.resolve(path);
     }

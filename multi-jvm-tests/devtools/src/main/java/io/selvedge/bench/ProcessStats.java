@@ -62,27 +62,6 @@ record ProcessStats(Path directory) {
         }
     }
 
-    /** Returns the CPU time of the running threads whose names start with a prefix. */
-    Duration threadCpuTime(String prefix) {
-        long nanos = 0;
-        try (var threads = Files.newDirectoryStream(directory.resolve("task"))) {
-            for (var thread : threads) {
-                try {
-                    if (Files.readString(thread.resolve("comm")).startsWith(prefix)) {
-                        var times = Files.readString(thread.resolve("schedstat"));
-                        nanos += Long.parseLong(times.substring(0, times.indexOf(' ')));
-                    }
-                } catch (IOException _) {
-                    // The thread has exited.
-                }
-            }
-        } catch (IOException exited) {
-            throw new LabException(
-                    "process " + directory + " exited during the measurement", exited);
-        }
-        return Duration.ofNanos(nanos);
-    }
-
     /**
      * Returns the number of write system calls made by the process, including its exited child
      * processes.

@@ -53,8 +53,6 @@ class GitCheckoutTest {
         try (var current = GitCheckout.containing(directory);
                 var baseline = current.baseline(other.toString())) {
             assertThat(baseline.selvedge("lab")).isEqualTo("old lab\n");
-            assertThat(baseline.isBaseline()).isTrue();
-            assertThat(current.isBaseline()).isFalse();
         }
         assertThat(other.resolve("selvedge")).exists();
     }

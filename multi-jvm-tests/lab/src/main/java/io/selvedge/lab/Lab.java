@@ -92,11 +92,6 @@ public final class Lab {
         return paths.root();
     }
 
-    /** Returns the directory in which a node stores its records. */
-    public Path recordsDirectory(String node) {
-        return paths.data(node).resolve("records");
-    }
-
     public LabTopology topology() {
         return topology;
     }

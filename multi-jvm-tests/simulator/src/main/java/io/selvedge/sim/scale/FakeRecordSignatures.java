@@ -7,7 +7,6 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.record.Signer;
 import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.RecordCodec;
 import java.util.zip.CRC32C;
@@ -31,18 +30,6 @@ final class FakeRecordSignatures {
 
     static boolean verify(SignedRecord record) {
         return record.signature().equals(checksum(record.header().writer(), record.body()));
-    }
-
-    static boolean verify(RecordPublicKey key, Bytes bytes, Bytes signature) {
-        return signature.equals(checksum(key, bytes));
-    }
-
-    /** Signs records and datagrams with checksums. */
-    record ChecksumSigner(RecordPublicKey key) implements Signer {
-        @Override
-        public Bytes sign(Bytes bytes) {
-            return checksum(key, bytes);
-        }
     }
 
     /** Returns a deep copy of a record that shares no memory with the original. */
