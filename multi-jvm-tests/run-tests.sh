@@ -61,7 +61,7 @@ if is_in slow "${groups[@]}"; then # for docs/build and deploy/cli/build
   command -v npm >/dev/null || packages+=(npm)
 fi
 if is_in lab "${groups[@]}" || is_in kubernetes "${groups[@]}"; then # The default level uses no class archives, like a first demo.
-  packages+=(unbound prometheus ipset tayga "${kubelet_packages[@]}") archives=(cli node cloud questions)
+  packages+=(unbound prometheus ipset tayga "${kubelet_packages[@]}") archives=(cli node cloud)
 fi
 ! is_in lab "${groups[@]}" || packages+=(chromium chromium-driver fonts-inter) # for ConsoleIT
 [[ ,${only:-${full:+kubernetes}}, != *,kubernetes,* ]] || programs=(coredns kubelet kube-proxy helm3 helm4 containerd multus) # Single classes fetch their own.

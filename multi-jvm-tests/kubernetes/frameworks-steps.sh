@@ -157,7 +157,7 @@ check_upgrade() {
   step "a rolling update replaces all agents"
   start_requests $all_pods
   upgrade --set image.tag=next
-  [ "$(workstation kubectl selvedge images | grep -c ':next .*:next')" = 3 ] || fail "not all pods were updated"
+  [ "$(workstation kubectl -n selvedge get pods -l selvedge.io/placement -o 'custom-columns=IMAGE:.spec.containers[0].image,IKE:.spec.initContainers[0].image' | grep -c ':next .*:next')" = 3 ] || fail "not all pods were updated"
   assert_no_request_failed
   [[ "$(lab status)" = *"clear-text packets: 0"* ]] || fail "packets were sent unencrypted"
 }

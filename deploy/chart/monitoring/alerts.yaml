@@ -9,7 +9,7 @@ groups:
     labels: { severity: warning }
     annotations:
       summary: "The Selvedge agent on {{ $labels.instance }} is not responding"
-      description: Existing tunnels remain established, but are no longer updated or repaired. Check 'kubectl selvedge images' or 'systemctl status selvedge'.
+      description: Existing tunnels remain established, but are no longer updated or repaired. Check 'kubectl -n selvedge get pods -o wide' or 'systemctl status selvedge'.
   - alert: SelvedgeNodeNotReady
     expr: selvedge_ready == 0
     for: 5m

@@ -4,7 +4,6 @@ package io.selvedge.explain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.Subject;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
@@ -15,19 +14,6 @@ import org.junit.jupiter.api.Test;
 
 class GrantDigestTest {
     private final View view = view(List.of(1, 2, 4), List.of(3, 4));
-
-    @Test
-    void changeAffectsCommunityMembersAndCloudNodes() {
-        assertThat(GrantDigest.affectedNodes(view, view(List.of(1, 2), List.of(3, 4))))
-                .as("node4 is also a member of the office Community")
-                .extracting(Subject::uid)
-                .containsExactly("uid-000", "uid-001", "uid-002", "uid-003", "uid-004");
-        assertThat(GrantDigest.affectedNodes(view, view(List.of(1, 4), List.of(3, 4))))
-                .extracting(Subject::uid)
-                .containsExactly("uid-000", "uid-001", "uid-002", "uid-004");
-        assertThat(GrantDigest.affectedNodes(view, view(List.of(1, 2, 4), List.of(3, 4))))
-                .isEmpty();
-    }
 
     @Test
     void expectedDigestOfCloudNodeCoversAllChanges() {

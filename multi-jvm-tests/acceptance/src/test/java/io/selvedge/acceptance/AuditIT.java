@@ -169,20 +169,17 @@ class AuditIT {
 
     @Test
     @Order(4)
-    void measuresConvergenceUntilLastNodeIsHealthy() throws IOException {
+    void allNodesConvergeOnAChange() throws IOException {
         assertThat(Await.until(LONG_TIMEOUT, () -> !desiredIntentId().equals("null")))
                 .as("the authority knows the desired state before the change")
                 .isTrue();
         var previous = desiredIntentId();
         removeEdge4FromLine1();
         assertThat(Await.until(TIMEOUT, () -> !desiredIntentId().equals(previous))).isTrue();
-        var change = desiredIntentId();
-        assertThat(Await.until(LONG_TIMEOUT, () -> nodesWithoutTiming(change).isEmpty()))
-                .as("%s", nodesWithoutTiming(change))
+        var converged = Map.of("nodes", 5, "outdated", Map.of());
+        assertThat(Await.until(LONG_TIMEOUT, () -> converged.equals(body("convergence"))))
+                .as("%s", body("convergence"))
                 .isTrue();
-        var body = body("convergence " + change);
-        assertThat(String.valueOf(body.get("change"))).contains("nodes=5, healthy=5");
-        fabric.logMeasurement("convergence of a change, per site: " + body.get("sites"));
     }
 
     @Test
@@ -289,21 +286,18 @@ class AuditIT {
 
     @Test
     @Order(9)
-    void tracksRevocationAsSeparateChange() throws Exception {
-        var previous = latestChange();
+    void convergenceOmitsRevokedNode() throws Exception {
         selvedge(
                 "revoke",
                 "--yes",
                 "edge2",
                 "--config=" + fabric.lab().files().resolve("nodes/cloud1/node.conf"));
 
-        assertThat(Await.until(TIMEOUT, () -> !latestChange().equals(previous))).isTrue();
-        var change = "convergence " + latestChange();
         assertThat(
                         Await.until(
                                 LONG_TIMEOUT,
-                                () -> String.valueOf(body(change).get("nodes")).contains("edge1")))
-                .as("the change affects a peer of the revoked node: %s", body(change))
+                                () -> Objects.equals(body("convergence").get("nodes"), 4)))
+                .as("the revoked node is no longer counted: %s", body("convergence"))
                 .isTrue();
         assertThat(history("edge1"))
                 .as("the revoked node keeps its name")
@@ -315,11 +309,6 @@ class AuditIT {
         var text = Files.readString(LabUnderTest.examples().resolve("communities.yaml"));
         Files.writeString(file, text.replace(", beijing.edge4]\n---", "]\n---"));
         fabric.lab().applyManifests(file);
-    }
-
-    private static String latestChange() {
-        return String.valueOf(
-                ((Map<?, ?>) Objects.requireNonNull(body("convergence").get("change"))).get("id"));
     }
 
     private static boolean isTunnelListed(String low, String high) {
@@ -351,20 +340,6 @@ class AuditIT {
                 Files.delete(file);
             }
         }
-    }
-
-    /**
-     * Returns the nodes that have not yet reported how long they took to become healthy after the
-     * change.
-     */
-    private static List<?> nodesWithoutTiming(String change) {
-        return body("convergence " + change).get("nodes") instanceof List<?> nodes
-                ? nodes.stream()
-                        .filter(node ->
-                                !(node instanceof Map<?, ?> fields
-                                        && fields.get("toHealthySeconds") instanceof Number))
-                        .toList()
-                : List.of("the response has no list of nodes");
     }
 
     private static String desiredIntentId() {

@@ -63,26 +63,6 @@ class ClassArchiveIT extends SharedDemoLab {
         assertStarts(archive, jar);
     }
 
-    /** A cache can be used on another CPU than the one that created it, for example in an image. */
-    @Test
-    void aotCacheOfDiagnosticCommandsContainsNoMachineCode() throws IOException {
-        for (var name : List.of("archive", "cli.jvmoptions", "edge.jar", "selvedge.jar", "lib")) {
-            Files.createSymbolicLink(directory.resolve(name), DIST.resolve(name));
-        }
-        run("env", "JAVA_HOME=" + BIN.getParent(), "bash", directory + "/archive", "questions");
-
-        assertThat(
-                        run(
-                                BIN + "/java",
-                                "@" + directory.resolve("cli.jvmoptions"),
-                                "-XX:AOTCache=" + directory.resolve("questions.jsa"),
-                                "-Xlog:aot+codecache+init",
-                                "-cp",
-                                "%1$s/edge.jar:%1$s/selvedge.jar".formatted(directory),
-                                "-version"))
-                .contains("AOT Code Cache is empty");
-    }
-
     private static void assertStarts(Path archive, Path jar) {
         assertThat(
                         run(

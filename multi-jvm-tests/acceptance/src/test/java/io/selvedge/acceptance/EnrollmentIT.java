@@ -146,7 +146,7 @@ class EnrollmentIT {
         var key = inviteCommand.readOutput().replaceAll("(?s).*joined with key (\\w+).*", "$1");
         assertThat(cloud("revoke", "--yes", key))
                 .contains("revoked key %s of edge3".formatted(key));
-        assertThat(cloud("nodes"))
+        assertThat(cloud("get", "enrollments"))
                 .containsPattern("edge3 +revoked")
                 .containsPattern("edge4 +declared");
     }

@@ -206,13 +206,13 @@ class HelmIT {
     }
 
     private void checkKubectlPlugin() {
-        assertThat(sh("kubectl selvedge cluster-info")).contains("beijing", "10.244.0.0/16");
-        assertThat(sh("kubectl selvedge images"))
+        assertThat(sh("kubectl selvedge get fabric")).contains("beijing", "10.244.0.0/16");
+        assertThat(images())
                 .containsPattern(
                         "edge1 .* localhost/selvedge-edge:.* localhost/selvedge-strongswan:")
                 .doesNotContain("edge3");
-        assertThat(sh("kubectl selvedge images -o json | jq -r '.pods[].node'"))
-                .isEqualTo("cloud1\nedge1\nedge2\n");
+        assertThat(images().lines().map(line -> line.split(" ", 2)[0]))
+                .containsExactly("cloud1", "edge1", "edge2");
         assertThat(
                         sh(
                                 "nsenter --all --target=%d /usr/bin/selvedge status"
@@ -230,12 +230,13 @@ class HelmIT {
                         sh(
                                 "kubectl get communities -o yaml | kubectl selvedge -n selvedge diff - && echo previewed"))
                 .contains("previewed");
-        assertThat(
-                        sh(
-                                "kubectl selvedge net-tool cloud1 && kubectl -n selvedge exec net-tool-cloud1 -- fping "
-                                        + lab().podAddress("edge1-a")))
-                .contains("is alive");
-        sh("kubectl -n selvedge delete pod net-tool-cloud1");
+    }
+
+    /** Returns a line with the node and the images of each agent pod. */
+    private String images() {
+        return sh(
+                "kubectl -n selvedge get pods -l selvedge.io/placement --no-headers --sort-by=.spec.nodeName"
+                        + " -o 'custom-columns=NODE:.spec.nodeName,POD:.metadata.name,IMAGE:.spec.containers[0].image,IKE:.spec.initContainers[0].image'");
     }
 
     private void checkRollingUpdateLosesNoPackets(InstallCommandChecks commands) {
@@ -262,8 +263,7 @@ class HelmIT {
                                             "the rollout is stalled: replacing the pod on edge1",
                                             "exited with code 1",
                                             "Read-only file system"));
-            assertThat(sh("kubectl selvedge images"))
-                    .containsPattern("edge2 .* localhost/selvedge-edge:");
+            assertThat(images()).containsPattern("edge2 .* localhost/selvedge-edge:");
             sh("helm rollback selvedge 1 -n selvedge && kubectl selvedge rollout");
             progress.print(
                     "the rollout of a broken image paused at the first edge and was rolled back");
@@ -272,7 +272,7 @@ class HelmIT {
             commands.upgrade(
                     "--tag next --values kubeedge.yaml --set cluster.authorityHeapMiB=320");
             sh("kubectl selvedge rollout");
-            assertThat(sh("kubectl selvedge images").lines().skip(1))
+            assertThat(images().lines())
                     .hasSize(3)
                     .allMatch(line -> line.matches(".* localhost/\\S+:next .*localhost/\\S+:next"));
             var reports = Pinger.stop(List.of(toEdge, toCloud));

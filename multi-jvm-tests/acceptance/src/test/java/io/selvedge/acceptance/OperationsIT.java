@@ -15,7 +15,6 @@ import io.selvedge.lab.ProcessRunner;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.testkit.FixtureResetExtension;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -35,7 +34,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -47,7 +45,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.w3c.dom.Element;
 
 /**
  * Tests the operational tools on a fabric of plain hosts: inspection commands, support bundles,
@@ -86,21 +83,21 @@ class OperationsIT {
     @Test
     @Order(1)
     void providesEquivalentsOfFabctlCommands() throws Exception {
-        assertThat(
-                        JsonSchemas.violations(
-                                "cluster-info.schema.json",
-                                runOnNode("cloud1", "cluster-info", "-o", "json")))
-                .isEmpty();
+        assertThat(runOnNode("cloud1", "get", "fabric"))
+                .contains("beijing", "10.244.0.0/16", "10.99.1.2");
         // The audit projection reads the journal asynchronously, and reports from edges arrive
         // later still.
         await().atMost(TIMEOUT)
-                .untilAsserted(() -> {
-                    var topologySvg = topologySvg();
-                    assertThat(topologySvg.getElementsByTagName("circle").getLength()).isEqualTo(5);
-                    assertThat(topologySvg.getTextContent())
-                            .contains("edge3, edge4: ")
-                            .doesNotContain("edge1, edge3");
-                });
+                .untilAsserted(() ->
+                        assertThat(runOnNode("cloud1", "topology", "--dot").replace("\"", ""))
+                                .contains(
+                                        "  cloud1 [",
+                                        "  edge1 [",
+                                        "  edge2 [",
+                                        "  edge3 [",
+                                        "  edge4 [",
+                                        "edge3 -- edge4")
+                                .doesNotContain("edge1 -- edge3"));
 
         runIgnoringFailure("edge2-a", "ping -c20 -i0.01 -W1 " + fabric.lab().podAddress("edge3-a"));
         await().atMost(TIMEOUT)
@@ -383,13 +380,5 @@ exec "$@"
 
     private static Path files(String node) {
         return fabric.lab().files().resolve("nodes").resolve(node);
-    }
-
-    private Element topologySvg() throws Exception {
-        var svg = runOnNode("cloud1", "topology", "--svg").getBytes(StandardCharsets.UTF_8);
-        return DocumentBuilderFactory.newInstance()
-                .newDocumentBuilder()
-                .parse(new ByteArrayInputStream(svg))
-                .getDocumentElement();
     }
 }

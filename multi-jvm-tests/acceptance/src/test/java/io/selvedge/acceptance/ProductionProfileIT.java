@@ -50,7 +50,7 @@ class ProductionProfileIT {
         checkConnectorHasNoKeyOrToken();
         await().atMost(TIMEOUT)
                 .untilAsserted(() ->
-                        assertThat(sh("kubectl selvedge nodes"))
+                        assertThat(sh("kubectl selvedge get enrollments"))
                                 .contains("edge1")
                                 .doesNotContain("no expiry"));
         assertThat(sh("kubectl selvedge backup beijing.tar >&2 && tar -tf beijing.tar"))

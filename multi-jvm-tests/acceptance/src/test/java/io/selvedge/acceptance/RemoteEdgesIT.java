@@ -145,7 +145,7 @@ class RemoteEdgesIT {
                 () ->
                         lab.selvedge(HOST, "topology")
                                 .matches("(?s).*edge1 +shanghai.edge1 +direct.*"));
-        assertThat(lab.selvedge(HOST, "explain", EDGE, "shanghai.edge1"))
+        assertThat(lab.selvedge(HOST, "why-not", "--explain", EDGE, "shanghai.edge1"))
                 .contains("direct tunnel to the edge shanghai.edge1");
         assertThat(lab.cluster(HOST).requireStatus(EDGE).tunnels())
                 .as("the peers for gossip and reports")

@@ -3,7 +3,6 @@
 package io.selvedge.devtools;
 
 import io.selvedge.bench.BenchCommand;
-import io.selvedge.cds.ClassPreloader;
 import io.selvedge.cli.CliExtension;
 import io.selvedge.cli.LabSelector;
 import io.selvedge.cli.Selvedge;
@@ -13,9 +12,7 @@ import io.selvedge.cli.node.LazySubcommands;
 import io.selvedge.lab.LabCommand;
 import io.selvedge.lab.demo.DemoCommand;
 import io.selvedge.sim.SimulateCommand;
-import java.io.IOException;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /**
@@ -46,8 +43,8 @@ public final class DevTools implements CliExtension {
     }
 
     @Override
-    public LabSelector labSelector(@Nullable String name) {
-        return new LabOption(name);
+    public LabSelector labSelector() {
+        return new LabOption();
     }
 
     @Override
@@ -62,11 +59,6 @@ public final class DevTools implements CliExtension {
                         "  selvedge lab up -f examples/demo",
                         "  selvedge doctor",
                         "  selvedge help lab");
-    }
-
-    @Override
-    public void preloadClasses() throws IOException {
-        ClassPreloader.loadJarsOf(DevTools.class, LabCommand.class);
     }
 
     private static Object create(String name) {

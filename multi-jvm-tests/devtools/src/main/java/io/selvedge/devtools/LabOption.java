@@ -26,10 +26,6 @@ final class LabOption extends LabSelector {
                             + " the default applies only if no node is selected or installed).")
     private @Nullable String name;
 
-    LabOption(@Nullable String name) {
-        this.name = name;
-    }
-
     @Override
     public boolean isGiven() {
         return name != null;

@@ -29,10 +29,10 @@ class CommandConventionsTest {
     /** The commands that change neither the fabric nor a node, and so need no dry run. */
     private static final Set<String> READ_ONLY =
             Set.of(
-                    ("backup,cds-train,cert verify,cert view,cluster list,cluster-info,"
+                    ("backup,cds-train,cert verify,cert view,cluster list,"
                                     + "completion,console,convergence,describe,diff,dns-log,doctor,"
-                                    + "explain,get,help,history,images,man,migrate inspect,node,nodes,"
-                                    + "ping,plan,resolve,rollout,service,status,support-bundle,swanctl,"
+                                    + "get,help,history,man,migrate inspect,node,"
+                                    + "ping,resolve,rollout,service,status,support-bundle,swanctl,"
                                     + "topology,validate,version,why-not")
                             .split(","));
 
@@ -45,7 +45,7 @@ class CommandConventionsTest {
 
     private static List<CommandSpec> commands() {
         var developerCommands =
-                "lab demo build check test simulate bench fuzz mutations package release";
+                "lab demo build check test simulate bench fuzz mutations images package release";
         return Stream.of(Selvedge.commandLine(), NodeMain.commandLine(LazySubcommands.NONE))
                 .flatMap(root -> root.getSubcommands().values().stream())
                 .filter(line ->
@@ -93,8 +93,8 @@ class CommandConventionsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "--watch, 'get,status,nodes,topology,doctor,history,cluster list'",
-        "--namespace, 'get,describe,delete,history,why-not,explain,ping,service,resolve'",
+        "--watch, 'get,status,topology,doctor,history,cluster list'",
+        "--namespace, 'get,describe,delete,history,why-not,ping,service,resolve'",
         "--all-namespaces, 'get,describe'",
         "--wait, status"
     })

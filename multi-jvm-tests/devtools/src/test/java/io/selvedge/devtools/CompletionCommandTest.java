@@ -48,7 +48,7 @@ class CompletionCommandTest {
     @CsvSource({
         "selvedge stat, status",
         "selvedge lab cu, cut",
-        "selvedge nodes --kube, --kubeconfig",
+        "selvedge get enrollments --kube, --kubeconfig",
         "selvedge lab add edge5 --comm, --community",
         "selvedge history --foll, --follow",
         "selvedge status -o js, json",

@@ -86,7 +86,6 @@ final class StandaloneAuthority implements AutoCloseable {
                                                         new TimeoutException()),
                                         Map::of,
                                         _ -> "{\"status\":503}",
-                                        (_, _) -> {},
                                         writer ->
                                                 CompletableFuture.completedStage(
                                                         storedRecords.values().stream()

@@ -110,7 +110,7 @@ public final class LabCommand extends CommandGroup {
                             names = "--tunnels-only",
                             description =
                                     "Return as soon as all nodes are healthy, even if they do not"
-                                            + " answer the queries of 'doctor' and 'explain' yet.")
+                                            + " answer the queries of 'doctor' and 'why-not' yet.")
                     boolean tunnelsOnly,
             @Option(
                             names = "--timeout",
@@ -220,7 +220,7 @@ public final class LabCommand extends CommandGroup {
                 () ->
                         lab.statuses().values().stream()
                                 .allMatch(each -> each != null && each.answersQueries()))) {
-            progress.print("some nodes do not answer the queries of 'doctor' and 'explain' yet");
+            progress.print("some nodes do not answer the queries of 'doctor' and 'why-not' yet");
         }
     }
 
@@ -304,7 +304,7 @@ public final class LabCommand extends CommandGroup {
                 "Exits with the exit code of the command."
             },
             footer = {
-                "  selvedge lab shell 'kubectl selvedge images'",
+                "  selvedge lab shell 'kubectl selvedge status'",
                 "  selvedge lab shell 'helm -n selvedge history selvedge'"
             })
     int shell(
@@ -365,9 +365,6 @@ public final class LabCommand extends CommandGroup {
         var next = new ArrayList<>(change.edits());
         next.addAll(change.notes());
         next.addAll(outcome.problems());
-        next.add(
-                "to show which nodes applied the change and how long it took: selvedge convergence "
-                        + outcome.change());
         return printSummary(outcome.message(), next.toArray(String[]::new));
     }
 

@@ -71,9 +71,6 @@ abstract sealed class AbstractRolloutCommand implements Callable<Integer> {
         var next = new ArrayList<>(proposal.edits());
         next.addAll(proposal.notes());
         next.addAll(outcome.problems());
-        next.add(
-                "to see which nodes applied the change and how quickly, run: selvedge convergence "
-                        + outcome.change());
         next.add("to list the current objects, run: selvedge get");
         CommandResultPrinter.print(line.getOut(), outcome.message(), next.toArray(String[]::new));
         return ExitCode.DONE.code();

@@ -3,7 +3,6 @@
 package io.selvedge.cli;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.cli.node.FastCliArguments;
 import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
@@ -52,23 +51,14 @@ final class AuthorityClient implements FabricQueryClient {
             description = "Enrollment directory that contains the client certificate for --api.")
     private @Nullable Path enrollmentDir;
 
-    @Mixin private final LabSelector lab;
+    @Mixin private final LabSelector lab = Selvedge.extension().labSelector();
 
     AuthorityClient() {
-        this(new NodeSocketClient(), null);
+        this(new NodeSocketClient());
     }
 
-    /** Creates a client for the node or lab that the command-line arguments select. */
-    AuthorityClient(FastCliArguments question) {
-        this(new NodeSocketClient(question), question.targetOptions().get("--lab"));
-    }
-
-    /**
-     * @param lab the value of {@code --lab} if the caller has already parsed it, or null
-     */
-    AuthorityClient(NodeSocketClient node, @Nullable String lab) {
+    AuthorityClient(NodeSocketClient node) {
         this.node = node;
-        this.lab = Selvedge.extension().labSelector(lab);
     }
 
     @Override

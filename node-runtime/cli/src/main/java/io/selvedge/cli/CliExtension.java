@@ -3,8 +3,6 @@
 package io.selvedge.cli;
 
 import io.selvedge.cli.node.LazySubcommands;
-import java.io.IOException;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /**
@@ -20,16 +18,11 @@ public interface CliExtension {
     /**
      * Returns a new picocli mixin with which a command selects a lab (a test fabric on the local
      * host).
-     *
-     * @param name the value of {@code --lab} if the caller has already parsed it, or null
      */
-    default LabSelector labSelector(@Nullable String name) {
+    default LabSelector labSelector() {
         return new LabSelector();
     }
 
     /** Adjusts the help text of the root command. */
     default void customizeHelp(CommandLine root) {}
-
-    /** Loads the extension's classes while a class data sharing (CDS) archive is recorded. */
-    default void preloadClasses() throws IOException {}
 }

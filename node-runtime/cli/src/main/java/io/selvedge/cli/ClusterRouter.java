@@ -123,8 +123,7 @@ final class ClusterRouter {
             }
         }
         boolean text =
-                !parsed.hasMatchedOption("--svg")
-                        && !parsed.hasMatchedOption("--dot")
+                !parsed.hasMatchedOption("--dot")
                         && !String.valueOf(parsed.<Object>matchedOptionValue("--output", "text"))
                                 .matches("json|yaml");
         if (runsOnWorkstation()) {
@@ -172,7 +171,9 @@ final class ClusterRouter {
             boolean dryRun = DryRunOption.isSetIn(command);
             if (command.userObject() instanceof RevokeCommand revoke && !dryRun) {
                 revoke.confirmIn(client.toString());
-                forwarded.replaceYesOption(RevokeCommand.CONFIRMED_VARIABLE);
+                if (!parsed.hasMatchedOption("--yes")) {
+                    forwarded.addOption("--yes");
+                }
             }
             var invited =
                     name.equals("cluster invite") && !dryRun ? createCluster(client, parsed) : null;

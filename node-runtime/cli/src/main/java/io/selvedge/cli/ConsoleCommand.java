@@ -46,7 +46,7 @@ final class ConsoleCommand implements Callable<Integer> {
 
     @Mixin private final NodeSocketClient node = new NodeSocketClient();
 
-    @Mixin private final LabSelector lab = Selvedge.extension().labSelector(null);
+    @Mixin private final LabSelector lab = Selvedge.extension().labSelector();
 
     @Mixin private KubernetesOptions kubernetes = new KubernetesOptions();
 

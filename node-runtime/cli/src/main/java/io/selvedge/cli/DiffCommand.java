@@ -3,16 +3,19 @@
 package io.selvedge.cli;
 
 import io.selvedge.apply.ProposedChange;
+import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.dryrun.DryRunResult;
+import io.selvedge.dryrun.DryRunResult.ResourceChange;
 import io.selvedge.dryrun.PolicyDiff;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +37,7 @@ import picocli.CommandLine.Spec;
                         + " would block or allow.",
         footer = {
             "  selvedge diff communities.yaml",
+            "  selvedge diff communities.yaml --plan",
             "  selvedge diff --delete community/line-1 -o json"
         })
 final class DiffCommand implements Callable<Integer> {
@@ -52,6 +56,18 @@ final class DiffCommand implements Callable<Integer> {
                     "Preview the deletion of a manifest file, or of one object given as KIND/NAME.")
     private @Nullable String delete;
 
+    @Option(
+            names = "--plan",
+            description =
+                    "Also list the tunnels, routes and rules that each host would add or remove, with reasons.")
+    private boolean plan;
+
+    @Option(
+            names = "--only",
+            paramLabel = "NODE",
+            description = "Like --plan, but only for this node.")
+    private @Nullable String only;
+
     @Mixin private OutputOption output = new OutputOption();
 
     @Override
@@ -61,10 +77,18 @@ final class DiffCommand implements Callable<Integer> {
         var forecast = proposal.forecast();
         var notes =
                 proposal.notes().stream().map("! %s\n"::formatted).collect(Collectors.joining());
+        if (only != null && !proposal.hasNode(only)) {
+            throw new CommandException(
+                    ExitCode.NOT_FOUND,
+                    "node '%s' not found; to list the nodes, run: selvedge get node"
+                            .formatted(only));
+        }
+        var plans = new TreeMap<>(forecast.resourceChanges());
+        plans.keySet().removeIf(node -> only == null ? !plan : !node.equals(only));
         output.print(
                 spec.commandLine().getOut(),
-                () -> notes + text(forecast),
-                () -> document(forecast));
+                () -> notes + planText(plans) + text(forecast),
+                () -> document(forecast, plans));
         return ExitCode.DONE.code();
     }
 
@@ -108,6 +132,25 @@ final class DiffCommand implements Callable<Integer> {
                         forecast.summary());
     }
 
+    private static String planText(Map<String, List<ResourceChange>> plans) {
+        var text = new StringBuilder();
+        plans.forEach((name, changes) -> {
+            var table = new TextTable("", "COMPONENT", "RESOURCE", "REASON");
+            for (var change : changes) {
+                var records = change.records();
+                table.row(
+                        change.action().sign(),
+                        change.part(),
+                        change.resource(),
+                        records.isEmpty()
+                                ? change.reason()
+                                : "%s (%s)".formatted(change.reason(), String.join(", ", records)));
+            }
+            text.append("%s\n%s\n".formatted(name, table));
+        });
+        return text.toString();
+    }
+
     private static String connections(List<PolicyDiff.ConnectionChange> changes) {
         var text = new StringBuilder();
         for (var change : changes.subList(0, Math.min(changes.size(), MAX_PRINTED_CHANGES))) {
@@ -143,7 +186,8 @@ final class DiffCommand implements Callable<Integer> {
                                 groups(names.subList(names.size() - half, names.size())));
     }
 
-    private static Map<String, Object> document(DryRunResult forecast) {
+    private static Map<String, Object> document(
+            DryRunResult forecast, Map<String, List<ResourceChange>> plans) {
         var document = new LinkedHashMap<String, Object>();
         var nodes = new ArrayList<Map<String, Object>>();
         for (var node : forecast.nodes()) {
@@ -181,6 +225,19 @@ final class DiffCommand implements Callable<Integer> {
             connections.add(fields);
         }
         document.put("connections", connections);
+        var resources = new ArrayList<Map<String, Object>>();
+        plans.forEach((node, changes) -> {
+            for (var change : changes) {
+                var fields = fields(change.action());
+                fields.put("node", node);
+                fields.put("part", change.part());
+                fields.put("resource", change.resource());
+                fields.put("why", change.reason());
+                fields.put("records", change.records());
+                resources.add(fields);
+            }
+        });
+        document.put("resources", resources);
         document.put("connectionsComplete", forecast.policies().complete());
         document.put("policyNotes", forecast.policies().notes());
         document.put("problems", forecast.problems());
@@ -188,7 +245,7 @@ final class DiffCommand implements Callable<Integer> {
     }
 
     /** Returns a mutable map with the JSON fields that all kinds of change have in common. */
-    static Map<String, Object> fields(DryRunResult.Action action) {
+    private static Map<String, Object> fields(DryRunResult.Action action) {
         var fields = new LinkedHashMap<String, Object>();
         fields.put("action", action.toString());
         return fields;

@@ -55,7 +55,7 @@ final class FabricBundleCommand implements Callable<Integer> {
     private static final int MAX_LISTED_FAILURES = 10;
 
     @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private LabSelector lab = Selvedge.extension().labSelector(null);
+    @Mixin private LabSelector lab = Selvedge.extension().labSelector();
     @Mixin private KubernetesOptions cluster = new KubernetesOptions();
 
     @Option(
@@ -143,7 +143,7 @@ final class FabricBundleCommand implements Callable<Integer> {
             if (file == null) {
                 throw new CommandException(
                         ExitCode.NOT_FOUND,
-                        "the lab has no node named %s; to list the nodes, run 'selvedge nodes'"
+                        "the lab has no node named %s; to list the nodes, run 'selvedge get nodes'"
                                 .formatted(node));
             }
             out.write(localBundle(file, notes));

@@ -65,7 +65,7 @@ final class GetCommand implements Callable<Integer> {
                     "Kinds, optionally followed by names, or objects as KIND/NAME. Kinds: nodes"
                             + " (no), tunnels (tun), communities (comm), services (svc), pods (po),"
                             + " networkpolicies (netpol), serviceimports (svcim), clusters,"
-                            + " fabric (fab), and all other"
+                            + " fabric (fab), enrollments (the state and keys of nodes), and all other"
                             + " kinds of manifests. A tunnel's name is NODE:NODE.")
     private List<String> words = List.of();
 

@@ -6,12 +6,15 @@ import io.selvedge.apply.KindNames;
 import io.selvedge.apply.ObjectStatus;
 import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.enrollment.NodeInventoryEntry;
+import io.selvedge.model.Role;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +27,18 @@ import org.jspecify.annotations.Nullable;
 record ListedObject(
         String kind, String name, @Nullable ObjectStatus declared, JsonFieldReader live) {
     static final JsonFieldReader NONE = new JsonFieldReader(Map.of());
+
+    static ListedObject of(NodeInventoryEntry node) {
+        var fields = new LinkedHashMap<String, @Nullable Object>();
+        fields.put("state", node.stage().toString());
+        fields.put("roles", node.roles().stream().map(Role::toString).toList());
+        fields.put("fabricAddress", Objects.toString(node.fabricAddress(), ""));
+        fields.put("certificateUntil", Objects.toString(node.certificateUntil(), ""));
+        fields.put("recordKey", Objects.toString(node.recordKey(), ""));
+        fields.put("ikeKeySha256", node.ikeFingerprint());
+        return new ListedObject(
+                KindNames.ENROLLMENT, node.name(), null, new JsonFieldReader(fields));
+    }
 
     /** Returns the name in the form {@code KIND/NAME}, which all commands accept. */
     String reference() {
@@ -64,6 +79,19 @@ record ListedObject(
                 cells.put("SINCE", live.time("since"));
                 cells.put("DETAIL", StatusCommand.detail(live));
                 cells.put("CAUSE", live.text("cause"));
+            }
+            case KindNames.ENROLLMENT -> {
+                cells.put("STATE", live.text("state"));
+                cells.put("ROLES", live.list("roles"));
+                cells.put("ADDRESS", live.text("fabricAddress"));
+                // The year 9999 marks a certificate that never expires (RFC 5280, section 4.1.2.5).
+                cells.put(
+                        "CERTIFICATE UNTIL",
+                        live.text("certificateUntil").startsWith("9999")
+                                ? "no expiry"
+                                : live.time("certificateUntil"));
+                cells.put("RECORD KEY", "%.8s".formatted(live.text("recordKey")));
+                cells.put("IKE KEY", "%.8s".formatted(live.text("ikeKeySha256")));
             }
             case "Community" ->
                     cells.put("MEMBERS", (declared == null ? live : spec).list("members"));
@@ -109,11 +137,12 @@ record ListedObject(
             case "Fabric" -> {
                 cells.put("CLUSTER CIDRS", spec.list("clusterCIDRs"));
                 cells.put("SERVICE CIDRS", spec.list("serviceCIDRs"));
+                cells.put("POD POOLS", column(spec, "podPools", pool -> pool.text("cidr")));
+                cells.put("CLOUD CNI", spec.text("cloudCNI"));
+                cells.put("CONNECTORS", column(spec, "connectors", each -> each.text("node")));
                 cells.put(
-                        "CONNECTORS",
-                        spec.objects("connectors").stream()
-                                .map(connector -> connector.text("node"))
-                                .collect(Collectors.joining(",")));
+                        "PUBLIC ADDRESSES",
+                        column(spec, "connectors", each -> each.list("publicAddresses")));
             }
             default -> {}
         }
@@ -143,6 +172,11 @@ record ListedObject(
 
     static JsonFieldReader child(JsonFieldReader parent, String field) {
         return Objects.requireNonNullElse(parent.object(field), NONE);
+    }
+
+    private static String column(
+            JsonFieldReader parent, String list, Function<JsonFieldReader, String> cell) {
+        return parent.objects(list).stream().map(cell).collect(Collectors.joining(","));
     }
 
     private static String labels(JsonFieldReader labels) {

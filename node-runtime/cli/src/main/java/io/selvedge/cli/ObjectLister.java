@@ -10,8 +10,10 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.enrollment.NodeInventory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -121,6 +123,9 @@ final class ObjectLister {
     }
 
     private List<ListedObject> ofKind(String kind, List<ListedObject> declared) {
+        if (kind.equals(KindNames.ENROLLMENT)) {
+            return enrollments();
+        }
         var query = queryFor(kind);
         var answer =
                 query == null
@@ -128,6 +133,19 @@ final class ObjectLister {
                         : kind.equals(KindNames.TUNNEL) ? query(query) : queryOrWarn(query);
         var live = answer.objects(STATUS_FIELDS.getOrDefault(kind, KindNames.plural(kind)));
         return List.copyOf(merge(kind, declared, live));
+    }
+
+    private List<ListedObject> enrollments() {
+        try {
+            var records = CloudNodeOptions.runningAuthority(location.node()).storedRecords();
+            return NodeInventory.read(CloudNodeOptions.enrollment(location), records, Instant.now())
+                    .nodes()
+                    .stream()
+                    .map(ListedObject::of)
+                    .toList();
+        } catch (IOException failed) {
+            throw new UncheckedIOException(failed);
+        }
     }
 
     private static @Nullable String queryFor(String kind) {

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.node.FastCliArguments;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
@@ -39,9 +38,7 @@ abstract class PointInTimeQueryCommand implements Callable<Integer> {
     private final String requiredField;
     private final Duration startupWait;
 
-    @SuppressWarnings("NullAway.Init") // creating a default instance would initialize picocli
-    @Spec
-    private CommandSpec spec;
+    @Spec private CommandSpec spec = CommandSpec.create();
 
     @Mixin private AuthorityClient authority = new AuthorityClient();
 
@@ -155,16 +152,6 @@ abstract class PointInTimeQueryCommand implements Callable<Integer> {
             throw new CommandException(ExitCode.USAGE, "use either --at or --watch, not both");
         }
         return watch.run(spec, output, this::print);
-    }
-
-    /**
-     * Configures this command from arguments that were parsed without picocli to save startup time,
-     * and returns the action that runs the command.
-     */
-    FastCliArguments.Action answer(FastCliArguments question) {
-        authority = new AuthorityClient(question);
-        output = OutputOption.of(question.json());
-        return this::print;
     }
 
     ExitCode print(PrintWriter out) throws IOException {

@@ -38,9 +38,6 @@ import picocli.CommandLine.Spec;
             "  selvedge revoke 3f0a91c2 --yes"
         })
 final class RevokeCommand implements Callable<Integer> {
-    /** The environment variable that is set if the user has confirmed on a workstation. */
-    static final String CONFIRMED_VARIABLE = "SELVEDGE_REVOKE_CONFIRMED";
-
     @Mixin private CloudNodeOptions node = new CloudNodeOptions();
 
     @Mixin private ConfirmationPrompt prompt = new ConfirmationPrompt();
@@ -49,7 +46,7 @@ final class RevokeCommand implements Callable<Integer> {
             paramLabel = "NODE|KEY",
             description =
                     "Node name, or at least the first eight hex digits of a key as"
-                            + " shown by 'selvedge nodes'.")
+                            + " shown by 'selvedge get enrollments'.")
     private String nameOrKey = "";
 
     @Mixin private DryRunOption dryRun = new DryRunOption();
@@ -79,9 +76,7 @@ final class RevokeCommand implements Callable<Integer> {
                     spec.commandLine().getOut(),
                     "would permanently revoke the keys and invitations of " + name);
         }
-        if (System.getenv(CONFIRMED_VARIABLE) == null) {
-            prompt.confirm("permanently revoke the keys of " + name);
-        }
+        prompt.confirm("permanently revoke the keys of " + name);
         var key = enrollment.revoke(name);
         if (key == null) {
             CommandResultPrinter.print(
@@ -115,7 +110,7 @@ final class RevokeCommand implements Callable<Integer> {
                         new CommandException(
                                 ExitCode.NOT_FOUND,
                                 ("no node has the name or key prefix '%s'; run"
-                                                + " 'selvedge nodes' to list the nodes")
+                                                + " 'selvedge get enrollments' to list the nodes")
                                         .formatted(nameOrKey)));
     }
 

@@ -8,14 +8,10 @@ import io.selvedge.cli.install.PodRolloutCommand;
 import io.selvedge.cli.install.UninstallCommand;
 import io.selvedge.cli.install.UpgradeCommand;
 import io.selvedge.cli.kube.KubernetesOptions;
-import io.selvedge.cli.kube.ListImagesCommand;
-import io.selvedge.cli.kube.NetToolCommand;
 import io.selvedge.cli.kube.PodBackupCommand;
 import io.selvedge.cli.node.ConvergenceCommand;
 import io.selvedge.cli.node.DnsLogCommand;
 import io.selvedge.cli.node.DoctorCommand;
-import io.selvedge.cli.node.ExplainCommand;
-import io.selvedge.cli.node.FastCliArguments;
 import io.selvedge.cli.node.LazySubcommands;
 import io.selvedge.cli.node.NodeMain;
 import io.selvedge.cli.node.PingCommand;
@@ -27,7 +23,6 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /** The full {@code selvedge} command: the commands of {@link NodeMain} plus fabric management. */
@@ -38,7 +33,6 @@ public final class Selvedge {
                     "authority",
                     "clean-nodes",
                     "cluster",
-                    "cluster-info",
                     "completion",
                     "connectivity",
                     "console",
@@ -48,16 +42,13 @@ public final class Selvedge {
                     "diff",
                     "doctor",
                     "enroll",
-                    "explain",
                     "get",
                     "history",
                     "install",
                     "invite",
                     "man",
                     "migrate",
-                    "nodes",
                     "ping",
-                    "plan",
                     "revoke",
                     "service",
                     "resolve",
@@ -72,7 +63,7 @@ public final class Selvedge {
 
     /** The commands for a Kubernetes cluster that run on the workstation. */
     private static final List<String> CLUSTER_COMMANDS =
-            List.of("backup", "images", "net-tool", "restore", "rollout", "support-bundle");
+            List.of("backup", "restore", "rollout", "support-bundle");
 
     /** The options that select a target other than a Kubernetes cluster. */
     static final List<String> LOCAL_TARGETS =
@@ -103,7 +94,7 @@ public final class Selvedge {
         } else if (selectsCluster(args)) {
             NodeMain.exit(ClusterRouter.execute(args));
         } else {
-            NodeMain.run(args, Selvedge::commandLine, Selvedge::answer);
+            NodeMain.run(args, Selvedge::commandLine);
         }
     }
 
@@ -132,7 +123,7 @@ public final class Selvedge {
                 && !extension.commands().names().contains(args[0])
                 && System.getenv("SELVEDGE_SOCKET") == null
                 && !Files.exists(NodeSettings.DEFAULT_FILE)
-                && !extension.labSelector(null).isRunning()
+                && !extension.labSelector().isRunning()
                 && (node
                         || System.getenv("KUBECONFIG") != null
                         || !new KubernetesOptions().files().isEmpty());
@@ -149,20 +140,6 @@ public final class Selvedge {
     }
 
     /**
-     * Returns an action that runs the command without starting picocli, which saves startup time.
-     * Returns null if picocli must parse the arguments.
-     */
-    public static FastCliArguments.@Nullable Action answer(FastCliArguments question) {
-        var lab = question.targetOptions().get("--lab");
-        if (lab != null && !extension.labSelector(lab).isGiven()) {
-            return null;
-        }
-        return question.command().equals("status")
-                ? new StatusCommand().answer(question)
-                : NodeMain.answer(question, new AuthorityClient(question));
-    }
-
-    /**
      * Builds the picocli command tree. If {@code args} start with a subcommand's name, only that
      * subcommand is created, which saves startup time.
      */
@@ -174,7 +151,7 @@ public final class Selvedge {
      * Builds the picocli command tree.
      *
      * @param forCluster whether the user selected a cluster; if so, the commands of the extension
-     *     are omitted, because a checkout has its own {@code images} command
+     *     are omitted
      */
     static CommandLine commandLine(boolean forCluster, String... args) {
         var extra = forCluster ? LazySubcommands.NONE : extension.commands();
@@ -211,7 +188,6 @@ public final class Selvedge {
             case "authority" -> new AuthorityCommand();
             case "clean-nodes" -> new CleanNodesCommand();
             case "cluster" -> new ClusterCommand();
-            case "cluster-info" -> new ClusterInfoCommand();
             case "man" -> new ManPageCommand();
             case "migrate" -> new MigrateCommand();
             case "completion" -> new CompletionCommand();
@@ -223,16 +199,13 @@ public final class Selvedge {
             case "diff" -> new DiffCommand();
             case "doctor" -> new DoctorCommand(new AuthorityClient());
             case "enroll" -> new EnrollCommand();
-            case "explain" -> new ExplainCommand(new AuthorityClient());
             case "get" -> new GetCommand();
             case "history" -> new HistoryCommand();
             case "install" -> new InstallCommand();
             case "uninstall" -> new UninstallCommand();
             case "upgrade" -> new UpgradeCommand();
             case "invite" -> new InviteCommand();
-            case "nodes" -> new NodesCommand();
             case "ping" -> new PingCommand(new AuthorityClient());
-            case "plan" -> new PlanCommand();
             case "revoke" -> new RevokeCommand();
             case "resolve" -> new ResolveCommand(new AuthorityClient());
             case "dns-log" -> new DnsLogCommand();
@@ -243,8 +216,6 @@ public final class Selvedge {
             case "validate" -> new ValidateCommand();
             case "why-not" -> new WhyNotCommand(new AuthorityClient());
             case "backup" -> new PodBackupCommand.Backup();
-            case "images" -> new ListImagesCommand();
-            case "net-tool" -> new NetToolCommand();
             case "restore" -> new PodBackupCommand.Restore();
             case "rollout" -> new PodRolloutCommand();
             case "support-bundle" -> new FabricBundleCommand();

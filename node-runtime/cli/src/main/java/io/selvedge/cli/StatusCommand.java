@@ -3,14 +3,12 @@
 package io.selvedge.cli;
 
 import io.selvedge.cli.node.DoctorCommand;
-import io.selvedge.cli.node.FastCliArguments;
 import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.HealthWaitOptions;
 import io.selvedge.cli.support.JsonFieldReader;
-import io.selvedge.cli.support.NoWaitOption;
 import io.selvedge.cli.support.PolicyStatusTable;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WaitNotice;
@@ -22,7 +20,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -57,8 +54,6 @@ final class StatusCommand extends PointInTimeQueryCommand {
     private static final JsonFieldReader EMPTY = new JsonFieldReader(Map.of());
     private static final String UNHEALTHY_WARNING =
             "! not all nodes report healthy tunnels; for details, run: selvedge doctor\n";
-
-    @Mixin private NoWaitOption waitOption = new NoWaitOption();
     @Mixin private HealthWaitOptions healthWait = new HealthWaitOptions();
 
     private CompletableFuture<JsonFieldReader> runningChecks = new CompletableFuture<>();
@@ -72,16 +67,9 @@ final class StatusCommand extends PointInTimeQueryCommand {
     }
 
     @Override
-    FastCliArguments.Action answer(FastCliArguments question) {
-        waitOption = NoWaitOption.of(question.noWait());
-        return super.answer(question);
-    }
-
-    @Override
     public Integer call() throws IOException, InterruptedException {
-        if (healthWait.isSet() && (liveApi().isEmpty() || !waitOption.waits())) {
-            throw new CommandException(
-                    ExitCode.USAGE, "--wait cannot be combined with --at or --no-wait");
+        if (healthWait.isSet() && liveApi().isEmpty()) {
+            throw new CommandException(ExitCode.USAGE, "--wait cannot be combined with --at");
         }
         var timeout =
                 healthWait.await(() -> {
@@ -101,7 +89,7 @@ final class StatusCommand extends PointInTimeQueryCommand {
      */
     @Override
     ExitCode print(PrintWriter out) throws IOException {
-        runningChecks = checks(!waitOption.waits());
+        runningChecks = checks();
         return super.print(out);
     }
 
@@ -135,23 +123,20 @@ final class StatusCommand extends PointInTimeQueryCommand {
         return document;
     }
 
-    private CompletableFuture<JsonFieldReader> checks(boolean quick) {
+    private CompletableFuture<JsonFieldReader> checks() {
         return liveApi()
                 .map(api ->
-                        CompletableFuture.supplyAsync(() -> checks(api, quick))
+                        CompletableFuture.supplyAsync(() -> checks(api))
                                 .completeOnTimeout(EMPTY, CHECK_TIMEOUT_SECONDS, TimeUnit.SECONDS))
                 .orElse(CompletableFuture.completedFuture(EMPTY));
     }
 
-    private static JsonFieldReader checks(FabricQueryClient api, boolean quick) {
-        var none = new LinkedHashMap<String, String>();
+    private static JsonFieldReader checks(FabricQueryClient api) {
         try {
-            return quick
-                    ? NoWaitOption.quickQuery(api, "checks", none)
-                    : new JsonFieldReader(
-                            api.query(
-                                    "checks",
-                                    new LinkedHashMap<>(Map.of("within", CHECK_DEADLINE_MILLIS))));
+            return new JsonFieldReader(
+                    api.query(
+                            "checks",
+                            new LinkedHashMap<>(Map.of("within", CHECK_DEADLINE_MILLIS))));
         } catch (IOException | CommandException unreachable) {
             return EMPTY;
         }
@@ -228,19 +213,14 @@ final class StatusCommand extends PointInTimeQueryCommand {
                 Stream.of(unhealthyNodes(status.objects("nodes")), tunnels, communities, services)
                         .map(TextTable::toCompactString)
                         .toList();
-        var health =
-                waitOption.waits()
-                        ? healthIncludingUnresponsive(awaitChecks())
-                        : healthByNode(awaitChecks());
+        var health = healthIncludingUnresponsive(awaitChecks());
         var tables =
                 Stream.concat(Stream.of(nodes(status, health).toCompactString()), others.stream())
                         .filter(table -> !table.isEmpty())
                         .collect(Collectors.joining("\n"));
         var unlisted = new TreeSet<>(awaitChecks().texts("pending"));
         status.objects("nodes").forEach(node -> unlisted.remove(node.text("name")));
-        if (waitOption.waits()) {
-            unlisted.forEach(name -> problems.append("! %s did not respond\n".formatted(name)));
-        }
+        unlisted.forEach(name -> problems.append("! %s did not respond\n".formatted(name)));
         var clusters = ClusterTable.of(status);
         var checks = awaitChecks().objects("nodes");
         return problems
@@ -257,12 +237,11 @@ final class StatusCommand extends PointInTimeQueryCommand {
                 + (liveApi().isPresent() && awaitChecks().fields().isEmpty()
                         ? "\n! the health checks did not complete, so the recorded health is"
                                 + " shown; to repeat the checks, run: selvedge doctor\n"
-                        : warning(health.values()))
-                + waitOption.skippedNodes(awaitChecks());
+                        : warning(health.values()));
     }
 
-    private TextTable nodes(JsonFieldReader status, Map<String, JsonFieldReader> health) {
-        var pending = Set.copyOf(awaitChecks().texts("pending"));
+    private static TextTable nodes(JsonFieldReader status, Map<String, JsonFieldReader> health) {
+
         var nodes =
                 new TextTable(
                         "NODE",
@@ -280,9 +259,7 @@ final class StatusCommand extends PointInTimeQueryCommand {
             var check = health.getOrDefault(node.text("name"), EMPTY);
             nodes.row(
                     node.text("name"),
-                    !waitOption.waits() && pending.contains(node.text("name"))
-                            ? "pending"
-                            : health(node, check),
+                    health(node, check),
                     check.text("dropped"),
                     node.list("roles"),
                     node.text("site").isEmpty() ? node.text("name") : node.text("site"),

@@ -3,8 +3,6 @@
 package io.selvedge.cli;
 
 import io.selvedge.cli.support.ClusterTable;
-import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.TextTable;
 import java.time.Duration;
@@ -24,12 +22,9 @@ import picocli.CommandLine.Option;
         footer = {
             "  selvedge topology",
             "  selvedge topology --at 2h -o json",
-            "  selvedge topology --svg"
+            "  selvedge topology --dot"
         })
 final class TopologyCommand extends PointInTimeQueryCommand {
-    @Option(names = "--svg", description = "Print the topology as an SVG image.")
-    private boolean svg;
-
     @Option(names = "--dot", description = "Print the topology in the DOT language of Graphviz.")
     private boolean dot;
 
@@ -43,18 +38,12 @@ final class TopologyCommand extends PointInTimeQueryCommand {
 
     @Override
     boolean isDrawing() {
-        return svg || dot;
+        return dot;
     }
 
     @Override
     String page(JsonFieldReader topology) {
-        if (svg && dot) {
-            throw new CommandException(ExitCode.USAGE, "use either --svg or --dot, not both");
-        }
-        if (dot) {
-            return graph(withClusters(topology));
-        }
-        return svg ? TopologySvgRenderer.render(withClusters(topology)) : super.page(topology);
+        return dot ? graph(topology) : super.page(topology);
     }
 
     /**
@@ -62,7 +51,7 @@ final class TopologyCommand extends PointInTimeQueryCommand {
      * connectors share the state of their link to that node, because they forward for each other.
      * The site also contains the edges to which an edge of this cluster has a direct tunnel.
      */
-    static JsonFieldReader withClusters(JsonFieldReader topology) {
+    private static JsonFieldReader withClusters(JsonFieldReader topology) {
         var sites = new ArrayList<Map<?, ?>>();
         var links = new ArrayList<Map<?, ?>>();
         topology.objects("sites").forEach(site -> sites.add(site.fields()));
@@ -119,7 +108,8 @@ final class TopologyCommand extends PointInTimeQueryCommand {
         return new JsonFieldReader(Map.of("sites", sites, "links", links));
     }
 
-    private static String graph(JsonFieldReader topology) {
+    static String graph(JsonFieldReader answer) {
+        var topology = withClusters(answer);
         var graph = new StringBuilder("graph fabric {\n");
         for (var site : topology.objects("sites")) {
             graph.append(
@@ -144,10 +134,16 @@ final class TopologyCommand extends PointInTimeQueryCommand {
         return name.isEmpty()
                 ? ";\n"
                 : " [color=%s, xlabel=%s, tooltip=%s];\n"
-                        .formatted(
-                                quote(TopologySvgRenderer.color(name)),
-                                quote(name),
-                                quote(describe(state)));
+                        .formatted(quote(color(name)), quote(name), quote(describe(state)));
+    }
+
+    private static String color(String state) {
+        return switch (state) {
+            case "established", "healthy" -> "#2e7d32";
+            case "relayed", "degraded" -> "#ef8f00";
+            case "unknown" -> "#7b1fa2";
+            default -> "#c62828";
+        };
     }
 
     private static String quote(String text) {

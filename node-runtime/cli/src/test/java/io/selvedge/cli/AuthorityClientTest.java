@@ -34,7 +34,7 @@ class AuthorityClientTest {
     @Test
     void reportsPodWithoutEnrolledNodeAsUnreachable() {
         var pod = new NodeSocketClient(directory.resolve("missing.conf"), /* isInPod= */ true);
-        assertThatThrownBy(() -> new AuthorityClient(pod, null).get("/v1/status", Map.of()))
+        assertThatThrownBy(() -> new AuthorityClient(pod).get("/v1/status", Map.of()))
                 .hasMessageContaining("has not enrolled its node yet")
                 .isInstanceOfSatisfying(
                         CommandException.class,
@@ -108,8 +108,7 @@ class AuthorityClientTest {
     }
 
     private static @Nullable Object queriedNode(Path installed, String... args) throws IOException {
-        var client =
-                new AuthorityClient(new NodeSocketClient(installed, /* isInPod= */ false), null);
+        var client = new AuthorityClient(new NodeSocketClient(installed, /* isInPod= */ false));
         new CommandLine(new ClientCommand(client)).parseArgs(args);
         return client.get("/v1/status", Map.of()).get("node");
     }

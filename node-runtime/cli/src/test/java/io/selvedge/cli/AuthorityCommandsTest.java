@@ -142,10 +142,12 @@ class AuthorityCommandsTest {
                     .containsPattern(
                             "edge2 +down +%s +%s .*edge1: <FORWARD>".formatted(since, until));
         }
-        assertThat(run("topology", "--at", at, "--svg")).isZero();
+
         assertThat(run("topology", "--at", at, "--dot")).isZero();
         assertThat(out.toString())
-                .contains("edge1 (down)", "until " + until + ": &lt;FORWARD&gt;")
+                .contains(
+                        "\"edge1\" [color=\"#c62828\", xlabel=\"down\"",
+                        "until " + until + ": <FORWARD>")
                 .contains("\"edge1\" -- \"edge2\" [color=\"#c62828\"", "\\\"drops\\\"");
     }
 
@@ -247,9 +249,9 @@ class AuthorityCommandsTest {
     /** A script would interpret exit code 0 as a verified path. */
     @Test
     void exitsAsUnreachableWhenOneEndIsUnresponsive() {
-        for (var command : List.of("why-not", "explain")) {
-            assertThat(run(command, "edge1", "edge3"))
-                    .as(command)
+        for (var option : List.of("--explain=false", "--explain")) {
+            assertThat(run("why-not", "edge1", "edge3", option))
+                    .as(option)
                     .isEqualTo(ExitCode.UNREACHABLE.code());
         }
         assertThat(out.toString()).startsWith("cannot determine what is wrong");
@@ -257,7 +259,7 @@ class AuthorityCommandsTest {
 
     @Test
     void explainShowsAllLinksInBothDirections() {
-        assertThat(run("explain", "edge1", "edge2")).isEqualTo(ExitCode.FAILED.code());
+        assertThat(run("why-not", "edge1", "edge2", "--explain")).isEqualTo(ExitCode.FAILED.code());
         assertThat(out.toString())
                 .containsPattern(
                         "edge1 to edge2\nLINK +STATE +REASON +RECORDS\npath +failed +no path")
@@ -285,32 +287,15 @@ class AuthorityCommandsTest {
     }
 
     @Test
-    void convergenceShowsLatencyAndOutdatedNodes() {
+    void convergenceListsOutdatedNodes() {
         assertThat(run("convergence")).isEqualTo(ExitCode.FAILED.code());
         assertThat(out.toString())
                 .isEqualTo(
-                        """
-                        SITE     CONVERGED  CHANGES  TO KERNEL P50  P99    TO HEALTHY P50  P99
-                        plant-a  1 of 1     14       250 ms         5.0 s  1.0 s           > 300 s
-                        plant-b  0 of 1     0
-
-                        NODE   SITE     STATE    DESIRED           APPLIED  SINCE  REASON
-                        edge2  plant-b  unknown  5e1f0c3a9b7d2e46                  edge2 did not respond
-
-                        change 5e1f0c3a9b7d2e46 from %s: applied and healthy on 1 of 2 nodes
-                        """
-                                .formatted(
-                                        JsonFieldReader.time(
-                                                SampleAuditHistory.START.plusSeconds(60))));
-    }
-
-    @Test
-    void convergenceOfChangeListsAllAffectedNodes() {
-        assertThat(run("convergence", "5e1f")).isEqualTo(ExitCode.FAILED.code());
-        assertThat(out.toString())
-                .containsPattern("TO KERNEL +TO HEALTHY +SINCE +REASON")
-                .containsPattern("edge1 +plant-a +healthy +313 ms +2\\.5 s ")
-                .containsPattern("edge2 +plant-b +unknown +edge2 did not respond");
+"""
+OUTDATED NODE  REASON
+edge2          edge2 did not respond
+1 of 2 nodes have applied the latest records
+""");
     }
 
     @Test

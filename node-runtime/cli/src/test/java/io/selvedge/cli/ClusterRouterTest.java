@@ -137,7 +137,7 @@ class ClusterRouterTest {
         var others = pod("attacker", "cloud") + "," + pod("cloud0", "cloud");
         var unready = pod("cloud1", "cloud").replace("'ready': true", "'ready': false");
         server.responses.put(PODS + ",.*=cloud", list(others + "," + unready));
-        assertThat(run("nodes").out()).isEqualTo("pod-cloud1: nodes\n");
+        assertThat(run("get nodes").out()).isEqualTo("pod-cloud1: get nodes\n");
 
         server.responses.put(PODS + ",.*=cloud", list(others));
         var backup = Files.writeString(directory.resolve("backup.tar"), "keys");
@@ -149,7 +149,7 @@ class ClusterRouterTest {
                 FABRICS,
                 list(
                         "{'metadata': {'annotations': {'selvedge.io/authority-node': 'cloud0'}}, 'spec': {'connectors': [{'node': 'attacker'}]}}"));
-        assertThat(run("nodes").out()).isEqualTo("pod-cloud0: nodes\n");
+        assertThat(run("get nodes").out()).isEqualTo("pod-cloud0: get nodes\n");
     }
 
     @Test
@@ -160,13 +160,8 @@ class ClusterRouterTest {
                                 "'labels'",
                                 "'annotations': {'kubernetes.io/config.mirror': ''}, 'labels'");
         server.responses.put(PODS + "&.*=edge1", list(mirror));
-        server.responses.put(PODS, list(mirror));
         var backup = Files.writeString(directory.resolve("backup.tar"), "keys");
         assertFails("restore --node edge1 " + backup, 3, "no Selvedge pod on the node edge1");
-        assertThat(run("images").out()).doesNotContain("edge1");
-        server.responses.put("GET /api/v1/nodes/cloud1", "{}");
-        server.responses.put("GET .*/net-tool-cloud1", mirror.replace('\'', '"'));
-        assertFails("net-tool cloud1", 4, "kubelet of edge1");
     }
 
     @Test
@@ -188,8 +183,8 @@ class ClusterRouterTest {
         Files.writeString(manifests.resolve("a.yaml"), "first\n");
         Files.writeString(manifests.resolve("b c.json"), "second\n");
         Files.writeString(manifests.resolve("id.key"), "private\n");
-        var result = run("plan --what-if=" + manifests);
-        assertThat(result.out()).isEqualTo("plan --what-if=new\nfirst\nsecond\n");
+        var result = run("diff --file=" + manifests);
+        assertThat(result.out()).isEqualTo("diff --file=new\nfirst\nsecond\n");
         assertThat(Path.of(result.err().strip())).isAbsolute().doesNotExist();
     }
 
@@ -259,7 +254,7 @@ class ClusterRouterTest {
     void answersHelpAndMistakesWithoutTheCluster() {
         assertThat(run("status --help").out()).contains("Usage: selvedge status", "--context");
         assertThat(run("stauts").err()).contains("did you mean status?");
-        assertThat(run("nodes --colour").code()).isEqualTo(2);
+        assertThat(run("get nodes --colour").code()).isEqualTo(2);
         assertThat(run("status --config /other.conf").err()).contains("different targets");
         assertThat(run("node uninstall").err()).contains("run it on that host");
         assertThat(server.requests).isEmpty();
@@ -269,9 +264,8 @@ class ClusterRouterTest {
     void revokeNeedsConfirmationOnTheWorkstation() throws IOException {
         assertThat(run("revoke edge1").err()).contains("add --yes", "edge1 in the context test");
         assertThat(server.requests).noneMatch(request -> request.contains("/exec"));
-        program("selvedge", "echo \"$POD: $* $SELVEDGE_REVOKE_CONFIRMED\"");
-        assertThat(run("revoke edge1 --yes").out()).isEqualTo("pod-cloud1: revoke edge1 1\n");
-        assertThat(run("revoke -y edge1").out()).isEqualTo("pod-cloud1: revoke edge1 1\n");
+        assertThat(run("revoke edge1 --yes").out()).isEqualTo("pod-cloud1: revoke edge1 --yes\n");
+        assertThat(run("revoke -y edge1").out()).isEqualTo("pod-cloud1: revoke -y edge1\n");
         assertThat(run("revoke edge1 --yes=false").code()).isEqualTo(2);
         assertThat(run("revoke edge1 --dry-run=server").code()).isZero();
     }
@@ -347,17 +341,6 @@ class ClusterRouterTest {
         assertThat(server.requests)
                 .anyMatch(request -> request.matches("POST .*\"translateCIDRs\":true.*"))
                 .anyMatch(request -> request.matches("PUT .*\"t\",\"translateCIDRs\":true.*"));
-    }
-
-    @Test
-    void listsImagesAndStartsNetTool() {
-        assertThat(run("images").out()).containsPattern("edge1 +pod-edge1 +true +edge:1");
-        assertThat(run("net-tool edge7").code()).isEqualTo(5);
-        server.responses.put("GET /api/v1/nodes/edge1", "{}");
-        server.responses.put("POST .*/pods", pod("edge1", "net-tool").replace('\'', '"'));
-        assertThat(run("net-tool edge1 --host").out()).contains("net-tool-edge1 is running");
-        assertThat(server.requests.getLast())
-                .contains("\"hostNetwork\":true", "\"image\":\"edge:1\"", "[{\"name\":\"pull\"}]");
     }
 
     @Test

@@ -26,9 +26,9 @@ class CompletionCandidatesTest {
                 .hasLineCount(2);
         assertThat(complete("cluster inv")).startsWith("invite\t");
         assertThat(complete("help cluster inv")).startsWith("invite\t");
-        assertThat(complete("nodes --con")).contains("--config\t", "--context\t");
-        assertThat(complete("nodes -o j")).isEqualTo("json\n:4\n");
-        assertThat(complete("nodes --output=j")).isEqualTo("--output=json\n:4\n");
+        assertThat(complete("describe --con")).contains("--config\t", "--context\t");
+        assertThat(complete("describe -o j")).isEqualTo("json\n:4\n");
+        assertThat(complete("describe --output=j")).isEqualTo("--output=json\n:4\n");
         assertThat(complete("")).contains("doctor\t").doesNotContain("cds-train");
     }
 

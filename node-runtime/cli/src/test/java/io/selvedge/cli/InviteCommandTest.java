@@ -88,7 +88,7 @@ class InviteCommandTest {
 
     @Test
     void invitesJoinsAndRevokesNode() throws Exception {
-        assertThat(run(ExitCode.DONE, "nodes --config %s/node.conf"))
+        assertThat(run(ExitCode.DONE, "get enrollments --config %s/node.conf"))
                 .containsPattern("cloud1 +granted")
                 .containsPattern("edge1 +declared");
         var output = new StringWriter();
@@ -100,7 +100,7 @@ class InviteCommandTest {
         var invite = new FutureTask<>(() -> execute(output, line));
         Thread.ofVirtual().start(invite);
         var token = token(output, invite);
-        assertThat(run(ExitCode.DONE, "nodes --config %s/node.conf"))
+        assertThat(run(ExitCode.DONE, "get enrollments --config %s/node.conf"))
                 .containsPattern("edge1 +invited");
 
         assertThat(run(ExitCode.DONE, "join " + token + " --folder %s/edge1"))
@@ -111,8 +111,8 @@ class InviteCommandTest {
         assertThat(invite.get()).isZero();
         var key = NodeIdentity.load(temp.resolve("edge1")).signer().key().hex().substring(0, 8);
         assertThat(output.toString()).contains("edge1 joined with key " + key);
-        var nodes = run(ExitCode.DONE, "nodes -o json --config %s/node.conf");
-        assertThat(JsonSchemas.violations("nodes.schema.json", nodes)).isEmpty();
+        var nodes = run(ExitCode.DONE, "get enrollments -o json --config %s/node.conf");
+        assertThat(JsonSchemas.violations("get.schema.json", nodes)).isEmpty();
         assertThat(nodes).contains("\"recordKey\" : \"" + key);
 
         assertThat(run(ExitCode.USAGE, "revoke " + key + " --config %s/node.conf"))
@@ -120,7 +120,7 @@ class InviteCommandTest {
         assertThat(run(ExitCode.DONE, "revoke --yes " + key + " --config %s/node.conf"))
                 .contains("revoked key %s of edge1".formatted(key), "selvedge invite edge1");
 
-        assertThat(run(ExitCode.DONE, "nodes --config %s/node.conf"))
+        assertThat(run(ExitCode.DONE, "get enrollments --config %s/node.conf"))
                 .containsPattern("edge1 +revoked");
         assertThat(run(ExitCode.DONE, "revoke edge1 -y --config %s/node.conf"))
                 .contains("edge1 has no valid keys to revoke");
@@ -149,7 +149,7 @@ class InviteCommandTest {
         assertThat(run(ExitCode.USAGE, "revoke cloud1 --config %s/node.conf"))
                 .contains("First restore a backup of the authority");
         assertThat(run(ExitCode.NOT_FOUND, "revoke edge77 --config %s/node.conf"))
-                .contains("run 'selvedge nodes --config ");
+                .contains("run 'selvedge get enrollments --config ");
         assertThat(run(ExitCode.USAGE, "invite edge1 --valid soon --config %s/node.conf"))
                 .contains("use a value such as 30m, 12h or 2d");
         assertThat(run(ExitCode.USAGE, "join selvedge-join-YXNr --folder %s/edge1"))

@@ -120,8 +120,7 @@ class ManifestsCommandsTest {
 
     @Test
     void planShowsHostChangesAndCauses() throws IOException {
-        assertThat(run("plan", "edge1", "--what-if", communitiesWithoutEdge4().toString()))
-                .isZero();
+        assertThat(run("diff", "--only", "edge1", communitiesWithoutEdge4().toString())).isZero();
         assertThat(out.toString())
                 .startsWith("edge1\n")
                 .containsPattern(
@@ -129,10 +128,11 @@ class ManifestsCommandsTest {
                 .containsPattern("- +route +path 10.244.4.0/24 dev ipsec1")
                 .doesNotContain("\nedge2");
 
-        assertThat(run("plan", "--what-if", communitiesWithoutEdge4().toString(), "-o", "json"))
+        assertThat(run("diff", "--plan", communitiesWithoutEdge4().toString(), "-o", "json"))
                 .isZero();
-        assertThat(JsonSchemas.violations("plan.schema.json", out.toString())).isEmpty();
-        assertThat(run("plan", "edge9", "--what-if", communitiesWithoutEdge4().toString()))
+        assertThat(JsonSchemas.violations("diff.schema.json", out.toString())).isEmpty();
+        assertThat(out.toString()).contains("path 10.244.4.0/24 dev ipsec1");
+        assertThat(run("diff", "--only", "edge9", communitiesWithoutEdge4().toString()))
                 .isEqualTo(ExitCode.NOT_FOUND.code());
     }
 
@@ -142,7 +142,6 @@ class ManifestsCommandsTest {
         assertThat(out.toString())
                 .startsWith(
                         "1 tunnel removed, 1 tunnel changed, 2 firewall rules removed; applied on all 4 affected nodes\n")
-                .containsPattern(": selvedge convergence [0-9a-f]+ --config " + demo.config())
                 .contains(": selvedge get --config " + demo.config());
 
         assertThat(run("delete", "community/line-2")).as("%s", err).isZero();
@@ -469,7 +468,7 @@ class ManifestsCommandsTest {
                 .doesNotContain("other pods");
 
         var communities = communitiesWithoutEdge4().toString();
-        assertThat(execute("plan", "--what-if", communities, config)).isZero();
+        assertThat(execute("diff", "--plan", communities, config)).isZero();
         assertThat(out.toString())
                 .contains("1 tunnel removed, 1 tunnel changed, 2 firewall rules removed");
     }

@@ -33,12 +33,11 @@ class PartialResultsTest {
     private String checks = "\"node\":\"b\",";
     private int checksUntilCurrent = Integer.MAX_VALUE;
     private String finalAnswer = COMPLETE_ANSWER;
-    private String partialAnswer = ANSWER.formatted("\"b\"", "unknown");
 
     @ParameterizedTest
     @CsvSource({
         "status, pending, healthy",
-        "explain a b, unknown, ' ok '",
+        "why-not a b --explain, unknown, ' ok '",
         "why-not a b, are incomplete, no failed check was found between"
     })
     void printsOnlyTheCompleteResult(String typed, String partial, String complete)
@@ -65,18 +64,8 @@ class PartialResultsTest {
         assertThat(run("status --wait --at 1m")).isEqualTo(2);
     }
 
-    @ParameterizedTest
-    @CsvSource({"status, 0", "explain a b, 3", "why-not a b, 3", "why-not a b -o json, 3"})
-    void printsOnlyPartialResultWithNoWaitOption(String typed, int code) throws IOException {
-        assertThat(run(typed + " --no-wait")).isEqualTo(code);
-        assertThat(screensWhileWaiting).isEmpty();
-        assertThat(screen.toString())
-                .contains(typed.endsWith("json") ? "pending" : "did not wait for: b");
-    }
-
     @Test
     void showsOtherNodesWhenOneNodeIsUnresponsive() throws IOException {
-        partialAnswer = ANSWER.formatted("\"b\",\"c\"", "unknown");
         finalAnswer = ANSWER.formatted("\"c\"", "ok");
         assertThat(run("status")).isZero();
         assertThat(screen.toString())
@@ -86,7 +75,7 @@ class PartialResultsTest {
 
     @Test
     void omitsPartialResultInJsonOutput() throws IOException {
-        assertThat(run("explain a b -o json")).isZero();
+        assertThat(run("why-not a b --explain -o json")).isZero();
         assertThat(screensWhileWaiting).containsExactly("");
     }
 
@@ -97,13 +86,6 @@ class PartialResultsTest {
         assertThat(JSON.std.mapFrom(screen.toString()).get("nodes"))
                 .asString()
                 .contains("name=b", "networkPolicy={state=enforcing}");
-    }
-
-    @Test
-    void fallsBackToFullQueryForNodeOfOlderRelease() throws IOException {
-        partialAnswer = "{\"error\":\"unknown\"}";
-        assertThat(run("explain a b --no-wait")).isZero();
-        assertThat(screen.toString()).contains("ok").doesNotContain("waiting");
     }
 
     private int run(String typed) throws IOException {
@@ -118,9 +100,6 @@ class PartialResultsTest {
     }
 
     private String answer(String line) {
-        if (line.endsWith(" 50")) {
-            return partialAnswer;
-        }
         if (!line.startsWith("GET")) {
             screensWhileWaiting.add(screen.toString());
             if (screensWhileWaiting.size() > checksUntilCurrent) {

@@ -5,7 +5,6 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.cli.node.FastCliArguments;
 import io.selvedge.cli.node.LazySubcommands;
 import io.selvedge.cli.node.NodeMain;
 import java.io.PrintWriter;
@@ -13,7 +12,6 @@ import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
@@ -60,8 +58,6 @@ class SelvedgeTest {
 
     @Test
     void shippedCommandRejectsTheLabOption() {
-        var fastPath = Objects.requireNonNull(FastCliArguments.of("status", "--lab", "demo"));
-        assertThat(Selvedge.answer(fastPath)).isNull();
         assertThat(run("status", "--lab", "demo")).isEqualTo(2);
         assertThat(err.toString()).contains("Unknown option", "--lab");
     }

@@ -69,9 +69,11 @@ class TopologyCommandTest {
 
     @Test
     void drawsJoinedClustersAndTheirLinks() {
-        assertThat(TopologySvgRenderer.render(TopologyCommand.withClusters(TOPOLOGY)))
-                .contains("cloud1, shanghai.connector: relayed", "suzhou.connector")
-                .doesNotContain("cloud1, suzhou", "berlin");
+        assertThat(TopologyCommand.graph(TOPOLOGY).replace("\"", ""))
+                .contains(
+                        "cloud1 -- shanghai.connector [color=#ef8f00, xlabel=relayed",
+                        "suzhou.connector")
+                .doesNotContain("cloud1 -- suzhou", "berlin");
     }
 
     @Test
@@ -79,8 +81,8 @@ class TopologyCommandTest {
         assertThat(new TopologyCommand().text(TOPOLOGY))
                 .containsPattern("edge1 +shanghai.shop1 +direct")
                 .containsPattern("edge1 +shanghai.shop2 +relay");
-        assertThat(TopologySvgRenderer.render(TopologyCommand.withClusters(TOPOLOGY)))
-                .contains("edge1, shanghai.shop1: established")
+        assertThat(TopologyCommand.graph(TOPOLOGY).replace("\"", ""))
+                .contains("edge1 -- shanghai.shop1 [color=#2e7d32, xlabel=established")
                 .doesNotContain("shop2");
     }
 

@@ -121,9 +121,10 @@ public final class AuditApi {
                         statusAt(request, status -> ApiJson.of(FabricTopology.of(status)));
                 case "/v1/checks" ->
                         runDiagnostic(new Checks(timeout(request.allowOnly("within"))));
-                case "/v1/convergence" ->
-                        runDiagnostic(
-                                new Convergence(request.allowOnly("change").optional("change")));
+                case "/v1/convergence" -> {
+                    var _ = request.allowOnly();
+                    yield runDiagnostic(new Convergence());
+                }
                 case "/v1/explain" -> {
                     var from = request.allowOnly("from", "to", "within").required("from");
                     yield runDiagnostic(

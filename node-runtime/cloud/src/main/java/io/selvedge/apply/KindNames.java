@@ -19,6 +19,9 @@ public final class KindNames {
     /** A kind that no manifest declares, because it results from the ServiceExports. */
     public static final String SERVICE_IMPORT = "ServiceImport";
 
+    /** A kind that no manifest declares: the enrollment state and the keys of a node. */
+    public static final String ENROLLMENT = "Enrollment";
+
     private static final Map<String, String> SHORT_NAMES =
             Map.ofEntries(
                     Map.entry("no", "Node"),
@@ -69,7 +72,7 @@ public final class KindNames {
     }
 
     private static Map<String, String> byName() {
-        var kinds = new ArrayList<>(List.of(TUNNEL, SERVICE_IMPORT));
+        var kinds = new ArrayList<>(List.of(TUNNEL, SERVICE_IMPORT, ENROLLMENT));
         for (var kind : IntentKind.values()) {
             kinds.add(kind.kindName());
         }

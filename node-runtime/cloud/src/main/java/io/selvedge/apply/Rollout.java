@@ -65,10 +65,9 @@ public final class Rollout {
     /**
      * The result of a rollout.
      *
-     * @param change the ID of the new desired state
      * @param problems the new problems that the authority reports after the change
      */
-    public record Outcome(String change, String message, List<String> problems) {
+    public record Outcome(String message, List<String> problems) {
         public Outcome {
             problems = List.copyOf(problems);
         }
@@ -102,9 +101,7 @@ public final class Rollout {
         proposal.write();
         if (!timeout.isPositive()) {
             return new Outcome(
-                    changeId,
-                    "the manifests were written; did not wait for nodes to apply them",
-                    List.of());
+                    "the manifests were written; did not wait for nodes to apply them", List.of());
         }
         long deadline = System.nanoTime() + timeout.toNanos();
         List<String> problems;
@@ -116,10 +113,9 @@ public final class Rollout {
             }
             throw failed;
         }
-        awaitNodes(affected, pendingNodes, changeId, deadline);
+        awaitNodes(affected, pendingNodes, deadline);
         int nodes = affected.size();
         return new Outcome(
-                changeId,
                 forecast.summary()
                         + (nodes == 0 ? "" : "; applied on all %d affected nodes".formatted(nodes)),
                 problems);
@@ -165,10 +161,7 @@ public final class Rollout {
     }
 
     private void awaitNodes(
-            SortedSet<String> affected,
-            PendingRolloutNodes pendingNodes,
-            String changeId,
-            long deadline)
+            SortedSet<String> affected, PendingRolloutNodes pendingNodes, long deadline)
             throws IOException, InterruptedException {
         int goodPolls = 0;
         while (!affected.isEmpty()) {
@@ -188,12 +181,8 @@ public final class Rollout {
                             ExitCode.FAILED,
                             ("the authority accepted the change, but after %d s only"
                                             + " %s; pending: %s; for details, run: selvedge"
-                                            + " convergence %s")
-                                    .formatted(
-                                            timeout.toSeconds(),
-                                            done,
-                                            listed(lagging, true),
-                                            changeId));
+                                            + " convergence")
+                                    .formatted(timeout.toSeconds(), done, listed(lagging, true)));
                 }
                 progress(done + "; waiting for " + listed(lagging, false));
             }

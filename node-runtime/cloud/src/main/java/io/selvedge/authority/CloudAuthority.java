@@ -145,8 +145,6 @@ public final class CloudAuthority implements NodeAuthority {
      * @param lastSeen supplies the time of each node's last response to this node, by node name;
      *     must be thread-safe
      * @param diagnostics handles diagnostic queries, as described in {@link AuditApi}
-     * @param intentListener is notified of changes to the desired state, which diagnostic queries
-     *     may refer to
      */
     public record Api(
             IpAddress address,
@@ -154,8 +152,7 @@ public final class CloudAuthority implements NodeAuthority {
             TlsStores stores,
             Predicate<X509Certificate> isAuthorized,
             Supplier<Map<String, Instant>> lastSeen,
-            Function<DiagnosticsRequest, String> diagnostics,
-            IntentListener intentListener) {}
+            Function<DiagnosticsRequest, String> diagnostics) {}
 
     /**
      * Opens the journal and starts the authority. Waits up to about ten seconds for the database.
@@ -224,13 +221,12 @@ public final class CloudAuthority implements NodeAuthority {
                                     status,
                                     objects,
                                     now -> {
-                                        var before = progress.getAndSet(now).deliveredId();
-                                        if (!Objects.equals(before, now.deliveredId())) {
+                                        var before = progress.getAndSet(now);
+                                        if (!Objects.equals(
+                                                        before.manifestHash(), now.manifestHash())
+                                                || !before.keys().equals(now.keys())) {
                                             batcher.flush();
                                         }
-                                        api.intentListener()
-                                                .onIntentChanged(
-                                                        now.pendingId(), now.deliveredId());
                                     });
             if (controller != null) {
                 batcher.addListener(controller::onPublished);

@@ -3,6 +3,7 @@
 package io.selvedge.authority;
 
 import akka.actor.typed.ActorSystem;
+import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.EntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
@@ -78,7 +79,6 @@ final class IntentController implements AutoCloseable {
     private final @Nullable KubeStatusWriter status;
     private final ObjectListener objects;
     private final Semaphore wakeUps = new Semaphore(0);
-    private final ChangeIdGenerator changeIds = new ChangeIdGenerator();
     private final List<DirectoryWatcher> watchers = new ArrayList<>();
     private final long started = System.nanoTime();
     private @Nullable Thread thread;
@@ -91,26 +91,20 @@ final class IntentController implements AutoCloseable {
 
     private volatile Progress lastProgress = Progress.NONE;
     private volatile boolean initialized;
-    private volatile @Nullable String pendingId;
-    private volatile @Nullable String deliveredId;
+    private volatile Map<String, NodeKeys> deliveredKeys = Map.of();
     private volatile @Nullable String deliveredHash;
 
     /**
      * The progress of reconciling the desired state.
      *
-     * @param pendingId the ID, from {@link ChangeIdGenerator}, of the change that is being sent to
-     *     the entities; null before the first change
-     * @param deliveredId the ID of the last change that was sent completely; null before the first
-     *     change
-     * @param manifestHash the {@link IntentLoader#acceptedHash} of that completed change
+     * @param manifestHash the {@link IntentLoader#acceptedHash} of the last desired state that was
+     *     sent to the entities completely; null before the first
+     * @param keys the registered keys of that desired state, by node name
      * @param problems the messages for all current problems
      */
     record Progress(
-            @Nullable String pendingId,
-            @Nullable String deliveredId,
-            @Nullable String manifestHash,
-            List<String> problems) {
-        static final Progress NONE = new Progress(null, null, null, List.of());
+            @Nullable String manifestHash, Map<String, NodeKeys> keys, List<String> problems) {
+        static final Progress NONE = new Progress(null, Map.of(), List.of());
 
         Progress {
             problems = List.copyOf(problems);
@@ -355,7 +349,6 @@ final class IntentController implements AutoCloseable {
             return;
         }
         problems.addAll(registered.problems());
-        pendingId = changeIds.idFor(loader.acceptedHash(), registered.byNode());
         // Report the progress before contacting the entities, because they may be slow to respond.
         reportProgress(problems, unfulfilled, clusterSetProblems);
         lossCheck.run();
@@ -377,7 +370,7 @@ final class IntentController implements AutoCloseable {
         nodeProblems = objects.nodeProblems(desired, registered.byNode().keySet());
         if (policiesDelivered) {
             deliveredHash = loader.acceptedHash();
-            deliveredId = pendingId;
+            deliveredKeys = registered.byNode();
         }
         if (status != null) {
             status.updateRejections(unfulfilled);
@@ -459,7 +452,7 @@ final class IntentController implements AutoCloseable {
         for (var some : problemSets) {
             now.addAll(some);
         }
-        var progress = new Progress(pendingId, deliveredId, deliveredHash, List.copyOf(now));
+        var progress = new Progress(deliveredHash, deliveredKeys, List.copyOf(now));
         if (!progress.equals(lastProgress)) {
             lastProgress.problems().forEach(now::remove);
             now.forEach(LOG::warn);

@@ -124,8 +124,7 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
                         TlsStores.in(node.enrollment()),
                         cloud::isCloudNode,
                         host.lastSeen(),
-                        host.diagnostics(),
-                        host.intentListener()),
+                        host.diagnostics()),
                 settings.directories(),
                 peers(node.all().getConfig("bootstrap"), cloud),
                 settings.retention());

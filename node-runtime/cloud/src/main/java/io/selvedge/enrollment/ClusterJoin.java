@@ -77,7 +77,7 @@ public record ClusterJoin(NodeEnrollment enrollment, InstantSource clock) {
                 .connectors()
                 .isEmpty()) {
             throw new IOException(
-                    "this cluster has no enrolled connector; run 'selvedge nodes' to see why, then try again");
+                    "this cluster has no enrolled connector; run 'selvedge get enrollments' to see why, then try again");
         }
         var request =
                 ClusterJoinRequest.sign(

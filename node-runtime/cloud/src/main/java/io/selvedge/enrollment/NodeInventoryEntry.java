@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node and its enrollment state, as listed by {@code selvedge nodes}.
+ * A node and its enrollment state, as listed by {@code selvedge get enrollments}.
  *
  * @param site the node's site, or empty if none is set
  * @param fabricAddress the node's fabric address, or null if it has no grant

@@ -36,8 +36,7 @@ class AuditApiTest {
                     Map.entry("to", "edge2"),
                     Map.entry("count", "5"),
                     Map.entry("within", "60"),
-                    Map.entry("type", "A"),
-                    Map.entry("change", "5e1f0c3a"));
+                    Map.entry("type", "A"));
 
     private final AuditApi api =
             new AuditApi(

@@ -94,40 +94,16 @@ public final class SampleAuditHistory {
  "records":[{"name":"till.shop.svc.global.","type":"A","value":"10.244.2.7","ttl":30}],"more":0,"notes":[],
  "endpoints":[{"pod":"till-0","node":"edge2","address":"10.244.2.7","verdict":"included","why":"ready; in the same site"}]}}
 """;
-            case DiagnosticsRequest.Convergence(var change) -> convergenceReply(change != null);
+            case DiagnosticsRequest.Convergence _ ->
+"""
+{"status":200,"body":{"nodes":2,"outdated":{"edge2":"edge2 did not respond"}}}
+""";
             default ->
                     """
                     {"status":200,"body":{"from":"edge1","to":"edge2","address":"10.244.2.254",
                     "milliseconds":[12.5,-1.0,17.5]}}
                     """;
         };
-    }
-
-    /**
-     * Returns a convergence reply in which edge1 has applied the change and edge2 is unresponsive.
-     * The percentiles are histogram bucket bounds.
-     */
-    private static String convergenceReply(boolean forOneChange) {
-        var appliedNode =
-                """
-                {"node":"edge1","site":"plant-a","state":"healthy","desired":"5e1f0c3a9b7d2e46",
-                "applied":"5e1f0c3a9b7d2e46","since":"2026-11-22T10:01:02.500Z",
-                "toKernelSeconds":0.3125,"toHealthySeconds":2.5,"why":null},
-                """;
-        return """
-        {"status":200,"body":{"change":{"id":"5e1f0c3a9b7d2e46","at":"2026-11-22T10:01:00Z",
-        "nodes":2,"healthy":1},
-        "sites":[{"site":"plant-a","nodes":1,"healthy":1,"unresponsive":0,
-        "toKernel":{"changes":14,"p50Seconds":0.25,"p99Seconds":5.0},
-        "toHealthy":{"changes":14,"p50Seconds":1.0,"p99Seconds":null}},
-        {"site":"plant-b","nodes":1,"healthy":0,"unresponsive":1,
-        "toKernel":{"changes":0,"p50Seconds":null,"p99Seconds":null},
-        "toHealthy":{"changes":0,"p50Seconds":null,"p99Seconds":null}}],
-        "nodes":[%s{"node":"edge2","site":"plant-b","state":"unknown","desired":"5e1f0c3a9b7d2e46",
-        "applied":null,"since":null,"toKernelSeconds":null,"toHealthySeconds":null,
-        "why":"edge2 did not respond"}]}}
-        """
-                .formatted(forOneChange ? appliedNode : "");
     }
 
     private static String explainReply(String from, String to) {

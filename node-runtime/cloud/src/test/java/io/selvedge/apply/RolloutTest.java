@@ -80,7 +80,6 @@ class RolloutTest {
         var outcome = rollout(10).apply(change);
 
         assertThat(checks).hasSize(1);
-        assertThat(outcome.change()).isEqualTo(desiredHash(change));
         assertThat(outcome.message())
                 .contains("tunnel", "2 firewall rules removed", "applied on all", "affected nodes");
         assertThat(outcome.problems()).containsExactly("the node edge9 has no keys");
@@ -186,8 +185,7 @@ class RolloutTest {
                         CommandException.class,
                         lag -> assertThat(lag.code()).isEqualTo(ExitCode.FAILED))
                 .hasMessageContaining(
-                        "pending: edge1 (did not respond); for details, run: selvedge convergence "
-                                + desiredHash(change));
+                        "pending: edge1 (did not respond); for details, run: selvedge convergence");
         assertThat(Files.readString(demo.manifests().resolve("communities.yaml")))
                 .contains("[beijing.edge1, beijing.edge2]");
 

@@ -134,13 +134,7 @@ class BootstrapIT {
                             issuer, node, Files.createTempDirectory(directory, "stores"));
             var api =
                     new CloudAuthority.Api(
-                            node,
-                            PORT + 1,
-                            stores,
-                            _ -> true,
-                            Map::of,
-                            _ -> "{\"status\":503}",
-                            (_, _) -> {});
+                            node, PORT + 1, stores, _ -> true, Map::of, _ -> "{\"status\":503}");
             var parts =
                     new CloudAuthority.Parameters(
                             "beijing",

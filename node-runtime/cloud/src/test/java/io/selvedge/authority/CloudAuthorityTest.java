@@ -354,8 +354,7 @@ class CloudAuthorityTest {
                         stores,
                         _ -> true,
                         Map::of,
-                        SampleAuditHistory::diagnosticsReply,
-                        (_, _) -> {}),
+                        SampleAuditHistory::diagnosticsReply),
                 directories);
     }
 

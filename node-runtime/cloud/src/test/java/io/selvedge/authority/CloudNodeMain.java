@@ -100,8 +100,7 @@ final class CloudNodeMain {
                                         stores,
                                         _ -> true,
                                         Map::of,
-                                        SampleAuditHistory::diagnosticsReply,
-                                        (_, _) -> {}),
+                                        SampleAuditHistory::diagnosticsReply),
                                 directories(),
                                 new CloudNodeDiscoverySources(
                                         Map::of, all, home, setting("pod-selector")),

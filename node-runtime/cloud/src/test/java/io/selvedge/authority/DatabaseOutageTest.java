@@ -254,8 +254,7 @@ class DatabaseOutageTest {
                         stores(),
                         _ -> true,
                         Map::of,
-                        SampleAuditHistory::diagnosticsReply,
-                        (_, _) -> {}),
+                        SampleAuditHistory::diagnosticsReply),
                 null);
     }
 

@@ -98,7 +98,7 @@ class IntentControllerTest {
                 status::set,
                 reconciler -> {
                     await().atMost(Duration.ofSeconds(20))
-                            .until(() -> status.get().deliveredId() != null);
+                            .until(() -> status.get().manifestHash() != null);
                     assertThat(newRecords(reconciler, before)).isEmpty();
                     var first = status.get().manifestHash();
                     assertThat(first).isEqualTo(desiredHash(directories));
@@ -116,7 +116,6 @@ class IntentControllerTest {
                     await().atMost(Duration.ofSeconds(20))
                             .until(() ->
                                     desiredHash(directories).equals(status.get().manifestHash()));
-                    assertThat(status.get().pendingId()).isEqualTo(status.get().manifestHash());
 
                     var intent = Files.move(directories.intent(), temp.resolve("away"));
                     await().atMost(Duration.ofSeconds(20))
@@ -175,7 +174,7 @@ class IntentControllerTest {
                 _ -> {},
                 reconciler -> {
                     await().atMost(Duration.ofSeconds(20))
-                            .until(() -> progress.get().deliveredId() != null);
+                            .until(() -> progress.get().manifestHash() != null);
                     assertThat(clusterIps(reconciler, derived)).hasSize(1);
                     assertThat(newRecords(reconciler, Set.copyOf(stored))).isEmpty();
                 });

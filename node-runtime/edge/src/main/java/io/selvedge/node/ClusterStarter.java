@@ -21,7 +21,6 @@ import io.selvedge.node.cluster.AgentReachability;
 import io.selvedge.node.cluster.ClusterJoinGate;
 import io.selvedge.node.cluster.QueryReplies;
 import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.diagnostics.ChangeLog;
 import io.selvedge.node.diagnostics.DiagnosticsService;
 import io.selvedge.node.renewal.CertificateRenewal;
 import io.selvedge.node.renewal.NodeCertificateManager;
@@ -78,7 +77,6 @@ final class ClusterStarter implements AutoCloseable {
     private final StatusRegistry statusRegistry;
     private final BooleanSupplier overloaded;
     private final ClusterJoinGate joinGate;
-    private final ChangeLog changes = new ChangeLog(System::nanoTime);
     private final QueryReplies replies = new QueryReplies();
     private final DiagnosticsService diagnostics;
     private final NodeCertificateManager certificate;
@@ -112,7 +110,6 @@ final class ClusterStarter implements AutoCloseable {
         this.diagnostics =
                 new DiagnosticsService(
                         statusRegistry,
-                        changes,
                         this::queryNode,
                         pods::send,
                         pods,
@@ -239,7 +236,6 @@ final class ClusterStarter implements AutoCloseable {
      */
     synchronized void update(View view, ActorRef<NodeGuardian.Message> guardian) {
         latest = view;
-        changes.updateView(view);
         var running = clusterManager;
         if (running != null) {
             updateSeeds(running, view);
@@ -313,7 +309,6 @@ final class ClusterStarter implements AutoCloseable {
                 this::deliver,
                 this::lastSeen,
                 diagnostics::answer,
-                changes::recordProgress,
                 writer -> {
                     var answer = new CompletableFuture<List<SignedRecord>>();
                     guardian.tell(new NodeGuardian.GetRecords(writer, answer));

@@ -76,21 +76,6 @@ public interface NodeAuthority extends AutoCloseable {
         CompletionStage<String> deliver(IpAddress node, String renewal);
     }
 
-    /** A listener for changes of the desired state. Must not block. */
-    @FunctionalInterface
-    interface IntentListener {
-        /**
-         * Called before a new desired state is sent to the authority's entity actors, and whenever
-         * {@code pendingId} or {@code deliveredId} changes.
-         *
-         * @param pendingId the ID of the desired state that is being sent to the entities, or null
-         *     if none has been sent yet
-         * @param deliveredId the ID of the last desired state that the entities have received
-         *     completely, or null if there is none yet
-         */
-        void onIntentChanged(@Nullable String pendingId, @Nullable String deliveredId);
-    }
-
     /**
      * The services that a node provides to the authority that runs on it.
      *
@@ -99,7 +84,6 @@ public interface NodeAuthority extends AutoCloseable {
      * @param lastSeen returns the time of the last reply from each node, by name; called from many
      *     threads
      * @param diagnostics answers a diagnostic request with JSON; may block while nodes are queried
-     * @param intentListener receives the desired state, on the node that reads the manifests
      * @param records looks up the authority's records that the node agent stores
      * @param publish receives the records that the local entities publish; does not block
      */
@@ -112,7 +96,6 @@ public interface NodeAuthority extends AutoCloseable {
             RenewalSender renewalSender,
             Supplier<Map<String, Instant>> lastSeen,
             Function<DiagnosticsRequest, String> diagnostics,
-            IntentListener intentListener,
             RecordLookup records,
             Consumer<List<SignedRecord>> publish) {}
 

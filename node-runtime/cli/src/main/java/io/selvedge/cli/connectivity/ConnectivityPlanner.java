@@ -88,7 +88,7 @@ final class ConnectivityPlanner {
             if (local.hosts().stream().noneMatch(host -> host.name().equals(name))) {
                 throw new CommandException(
                         ExitCode.NOT_FOUND,
-                        "the fabric has no node %s; to list the nodes, run 'selvedge nodes'"
+                        "the fabric has no node %s; to list the nodes, run 'selvedge get nodes'"
                                 .formatted(name));
             }
         }

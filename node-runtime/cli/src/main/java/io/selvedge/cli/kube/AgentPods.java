@@ -186,7 +186,7 @@ public final class AgentPods {
         var _ = fabric();
         throw new CommandException(
                 ExitCode.UNREACHABLE,
-                "no Selvedge pod %s is running; to list the pods, run 'selvedge images'"
+                "no Selvedge pod %s is running; to list the pods, run 'kubectl -n selvedge get pods -o wide'"
                         .formatted(location));
     }
 }

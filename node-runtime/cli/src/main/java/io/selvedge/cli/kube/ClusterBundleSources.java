@@ -22,7 +22,13 @@ import java.util.concurrent.ExecutionException;
 public final class ClusterBundleSources {
     /** The commands whose output describes the fabric as the authority sees it. */
     public static final List<String> AUTHORITY_COMMANDS =
-            List.of("status", "status -o json", "doctor", "nodes", "convergence", "cluster list");
+            List.of(
+                    "status",
+                    "status -o json",
+                    "doctor",
+                    "get enrollments",
+                    "convergence",
+                    "cluster list");
 
     private static final String LOG_QUERY = "/log?tailLines=5000&limitBytes=4194304&container=node";
 

@@ -69,7 +69,6 @@ public final class ForwardedCommand {
     private final List<String> arguments;
     private final ByteArrayOutputStream files = new ByteArrayOutputStream();
     private final Set<String> names = new HashSet<>();
-    private final List<String> environment = new ArrayList<>();
     private byte[] input = new byte[0];
     private @Nullable Path output;
 
@@ -106,12 +105,6 @@ public final class ForwardedCommand {
     /** Adds an option directly after the name of a top-level command. */
     public void addOption(String option) {
         arguments.add(1, option);
-    }
-
-    /** Sets an environment variable instead of {@code --yes}, which older pods reject. */
-    public void replaceYesOption(String variable) {
-        arguments.removeIf(word -> word.matches("(-y|--yes)(=.*)?"));
-        environment.add(variable + "=1");
     }
 
     /** Sends manifest files, and adds their directory as the last argument. */
@@ -151,10 +144,6 @@ public final class ForwardedCommand {
         var columns = Integer.getInteger("selvedge.columns");
         if (columns != null) {
             command.addAll(List.of("env", "SELVEDGE_COLUMNS=" + columns));
-        }
-        if (!environment.isEmpty()) {
-            command.add("env");
-            command.addAll(environment);
         }
         command.add("selvedge");
         command.addAll(arguments);

@@ -198,7 +198,7 @@ final class PodExecSession implements WebSocket.Listener {
                                 ? "the API server cannot reach the container (HTTP %d); if the node is offline or uses NAT, run the command on its host"
                                         .formatted(status)
                                 : KubeApiConnectionConfig.describe(failed)
-                                        + "; check the pod with 'selvedge images'"),
+                                        + "; check the pod with 'kubectl -n selvedge get pods -o wide'"),
                 failed);
     }
 }

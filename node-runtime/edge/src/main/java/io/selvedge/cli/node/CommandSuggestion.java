@@ -32,6 +32,7 @@ final class CommandSuggestion {
                     Map.entry("dashboard", "console"),
                     Map.entry("install", "node install"),
                     Map.entry("uninstall", "node uninstall"),
+                    Map.entry("nodes", "get nodes"),
                     Map.entry("pods", "get pods"),
                     Map.entry("tunnels", "get tunnels"),
                     Map.entry("communities", "get communities"),

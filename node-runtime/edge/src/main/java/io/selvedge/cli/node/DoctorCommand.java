@@ -6,7 +6,6 @@ import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.JsonFieldReader;
-import io.selvedge.cli.support.NoWaitOption;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WaitNotice;
@@ -37,6 +36,8 @@ import picocli.CommandLine.Spec;
         },
         footer = {"  selvedge doctor", "  selvedge doctor -o json"})
 public final class DoctorCommand implements Callable<Integer> {
+    private static final int MAX_LISTED_NODES = 5;
+
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private final FabricQueryClient api;
     @Mixin private OutputOption output = new OutputOption();
@@ -74,7 +75,10 @@ public final class DoctorCommand implements Callable<Integer> {
                 .filter(node -> !isHealthy(node) || !hasOnlyHealthyTunnels(node))
                 .forEach(node -> unhealthy.add(node.text("node")));
         if (!unhealthy.isEmpty()) {
-            return "the checks do not pass on " + NoWaitOption.listNodes(List.copyOf(unhealthy));
+            return "the checks do not pass on "
+                    + (unhealthy.size() > MAX_LISTED_NODES
+                            ? unhealthy.size() + " nodes"
+                            : String.join(", ", unhealthy));
         }
         return Stream.concat(
                         checks.texts("problems").stream(), checks.texts("policyErrors").stream())

@@ -29,14 +29,12 @@ public final class HelpGroups implements IHelpSectionRenderer {
                             "Setup",
                             "install upgrade uninstall enroll invite join cluster node migrate"
                                     + " clean-nodes"),
-                    new Group("Configuration", "get describe validate diff plan apply delete"),
-                    new Group(
-                            "Status",
-                            "status console nodes topology cluster-info convergence history images rollout"),
+                    new Group("Configuration", "get describe validate diff apply delete"),
+                    new Group("Status", "status console topology convergence history rollout"),
                     new Group(
                             "Troubleshooting",
-                            "doctor connectivity why-not explain ping service resolve dns-log swanctl"
-                                    + " net-tool support-bundle"),
+                            "doctor connectivity why-not ping service resolve dns-log swanctl"
+                                    + " support-bundle"),
                     new Group("Security and Recovery", "cert revoke authority backup restore"));
 
     private final List<Group> groups;

@@ -2,23 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
-import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.cli.support.CommandGroup;
-import io.selvedge.cli.support.FabricQueryClient;
-import java.io.IOException;
-import java.io.PrintStream;
-import java.io.PrintWriter;
-import java.io.UncheckedIOException;
-import java.net.StandardProtocolFamily;
-import java.nio.channels.SocketChannel;
-import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
@@ -42,7 +32,6 @@ public final class NodeMain extends CommandGroup {
                     "status",
                     "convergence",
                     "doctor",
-                    "explain",
                     "ping",
                     "service",
                     "resolve",
@@ -51,59 +40,20 @@ public final class NodeMain extends CommandGroup {
                     "version");
 
     public static void main(String[] args) {
-        run(args, words -> commandLine(LazySubcommands.NONE, words), NodeMain::answer);
-    }
-
-    /**
-     * Returns an action that runs the command without starting picocli. Returns null if the command
-     * or an option is not available on a node's host.
-     */
-    private static FastCliArguments.@Nullable Action answer(FastCliArguments fastPath) {
-        return fastPath.targetOptions().containsKey("--lab")
-                ? null
-                : answer(fastPath, new NodeSocketClient(fastPath));
-    }
-
-    /**
-     * Returns an action that runs {@code explain} or {@code why-not} without starting picocli,
-     * which saves startup time. Returns null for other commands.
-     */
-    public static FastCliArguments.@Nullable Action answer(
-            FastCliArguments fastPath, FabricQueryClient api) {
-        return switch (fastPath.command()) {
-            case "explain" -> new ExplainCommand(api).answer(fastPath);
-            case "why-not" -> new WhyNotCommand(api).answer(fastPath);
-            default -> null;
-        };
+        run(args, words -> commandLine(LazySubcommands.NONE, words));
     }
 
     /**
      * Runs a command and exits the process with its exit code. To save startup time, picocli is
-     * bypassed when starting the node agent and for commands that have a fast path.
+     * bypassed when starting the node agent.
      */
-    public static void run(
-            String[] args,
-            Function<String[], CommandLine> commands,
-            Function<FastCliArguments, FastCliArguments.@Nullable Action> answers) {
+    public static void run(String[] args, Function<String[], CommandLine> commands) {
         if (args.length > 0
                 && args[0].equals("node")
                 && System.getProperty("selvedge.log") == null) {
             System.setProperty("selvedge.log", "INFO");
         }
-        var fastPath = FastCliArguments.of(args);
-        if (fastPath != null) {
-            Thread.ofPlatform().daemon().start(NodeMain::warmUpSockets);
-            Thread.ofPlatform().daemon().start(NodeMain::warmUpJson);
-        }
-        var answer = fastPath == null ? null : fastPath.answer(answers);
-        if (fastPath != null && answer != null) {
-            exit(
-                    fastPath.print(
-                            answer,
-                            writer(System.out),
-                            writer(System.err),
-                            name -> commands.apply(new String[] {name})));
-        } else if (args.length == 3 && args[0].equals("node") && args[1].equals("--config")) {
+        if (args.length == 3 && args[0].equals("node") && args[1].equals("--config")) {
             exit(RunNodeCommand.run(Path.of(args[2])));
         } else {
             exit(commands.apply(args).execute(args));
@@ -113,10 +63,6 @@ public final class NodeMain extends CommandGroup {
     /** Returns whether every node has a top-level command with this name. */
     public static boolean isNodeCommand(String name) {
         return NODE_COMMANDS.contains(name);
-    }
-
-    private static PrintWriter writer(PrintStream to) {
-        return new PrintWriter(to, true, Charset.defaultCharset());
     }
 
     /**
@@ -170,7 +116,6 @@ public final class NodeMain extends CommandGroup {
             case "status" -> new LocalStatusCommand();
             case "convergence" -> new ConvergenceCommand(new NodeSocketClient());
             case "doctor" -> new DoctorCommand(new NodeSocketClient());
-            case "explain" -> new ExplainCommand(new NodeSocketClient());
             case "ping" -> new PingCommand(new NodeSocketClient());
             case "resolve" -> new ResolveCommand(new NodeSocketClient());
             case "dns-log" -> new DnsLogCommand();
@@ -180,26 +125,5 @@ public final class NodeMain extends CommandGroup {
             case "help" -> new HelpCommand();
             default -> throw LazySubcommands.unknown(name);
         };
-    }
-
-    /**
-     * Warms up the socket classes in the background while the command locates its node, because
-     * opening the first socket is slow.
-     */
-    private static void warmUpSockets() {
-        try {
-            SocketChannel.open(StandardProtocolFamily.UNIX).close();
-
-        } catch (IOException ignored) { // The command will hit the same error and report it.
-        }
-    }
-
-    /** Warms up the JSON parser in the background, because parsing the first document is slow. */
-    private static void warmUpJson() {
-        try {
-            JSON.std.mapFrom("{\"ready\":[1]}");
-        } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible);
-        }
     }
 }

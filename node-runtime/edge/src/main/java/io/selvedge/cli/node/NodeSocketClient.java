@@ -55,20 +55,6 @@ public final class NodeSocketClient implements FabricQueryClient {
     }
 
     /**
-     * Creates a client for the node that {@code --config} or {@code --socket} selects, from
-     * arguments that were parsed without picocli.
-     */
-    public NodeSocketClient(FastCliArguments name) {
-        this();
-        config = path(name.targetOptions().get("--config"));
-        socket = path(name.targetOptions().getOrDefault("--socket", System.getenv(SOCKET_ENV)));
-    }
-
-    private static @Nullable Path path(@Nullable String text) {
-        return text == null ? null : Path.of(text);
-    }
-
-    /**
      * Creates a client with a different default node.
      *
      * @param defaultConfig the configuration file to use if no option selects a node

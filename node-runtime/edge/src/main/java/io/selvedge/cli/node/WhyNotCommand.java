@@ -2,10 +2,24 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.JsonFieldReader;
-import java.util.Set;
+import io.selvedge.cli.support.NamespaceOption;
+import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.WaitNotice;
+import io.selvedge.node.diagnostics.ConnectionTarget;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge why-not}, which shows the first broken link on the path between the
@@ -23,87 +37,109 @@ import picocli.CommandLine.Command;
         },
         footer = {
             "  selvedge why-not edge1 edge2",
-            "  selvedge why-not 10.244.1.9 10.244.2.7",
+            "  selvedge why-not 10.244.1.9 10.244.2.7 --explain",
             "  selvedge why-not shop/web-0 shop/db-0 --port 5432"
         })
-public final class WhyNotCommand extends AbstractPathCommand {
-    /**
-     * The steps of a path (firewall and route) whose failures must be fixed on the node that
-     * reports them. The output names that node, because the failure message only refers to "this
-     * host".
-     */
-    private static final Set<String> HOST_LOCAL_LINKS = Set.of("filter", "route");
+public final class WhyNotCommand implements Callable<Integer> {
+    @Spec private CommandSpec spec = CommandSpec.create();
+
+    @Mixin private final FabricQueryClient api;
+
+    @Parameters(
+            index = "0",
+            paramLabel = "A",
+            description =
+                    "Source: a pod as NAME or NAMESPACE/NAME, a node name or an IP address."
+                            + " For another cluster, use CLUSTER.NODE, CLUSTER.connector or a pod address.")
+    private String from = "";
+
+    @Parameters(
+            index = "1",
+            paramLabel = "B",
+            description =
+                    "Destination, given in the same way as A, or a Service as"
+                            + " service/NAMESPACE/NAME or by its cluster IP. B:PORT is short for --port.")
+    private String to = "";
+
+    @Option(
+            names = "--port",
+            paramLabel = "PORT",
+            description =
+                    "Check the network policies for this port of B: a number or the name of a"
+                            + " container or Service port, optionally followed by /tcp, /udp or /sctp.")
+    private @Nullable String port;
+
+    @Option(
+            names = "--explain",
+            description = "Show every link in both directions, with the records that configure it.")
+    private boolean explain;
+
+    @Mixin private NamespaceOption namespace = new NamespaceOption();
+    @Mixin private OutputOption output = new OutputOption();
 
     public WhyNotCommand(FabricQueryClient api) {
-        super(api);
+        this.api = api;
     }
 
     @Override
-    String text(JsonFieldReader answer) {
-        var broken = answer.object("broken");
-        // The first line is the verdict, so a broken path comes before the policies.
-        boolean pathIsBroken = broken != null && !broken.text("link").equals("policy");
-        var text = new StringBuilder(pathIsBroken ? "" : policyText(answer));
-        boolean hasPolicy = answer.object("policy") != null;
-        if (hasPolicy
-                && !pathIsBroken
-                && answer.objects("paths").stream()
-                        .allMatch(path ->
-                                path.objects("links").isEmpty()
-                                        && path.text("problem").isEmpty())) {
-            // The connection stays on one node or leaves the fabric, so it has no tunnel.
-            return text.toString();
+    public Integer call() throws IOException {
+
+        var parameters = new LinkedHashMap<String, String>();
+        parameters.put("from", namespace.qualify(from));
+        parameters.put("to", target());
+        JsonFieldReader answer;
+        try (var _ = WaitNotice.start("waiting for the nodes to respond")) {
+            answer = new JsonFieldReader(api.query("explain", parameters));
         }
-        if (broken == null || broken.text("link").equals("policy")) {
-            var both = title(answer).replace(" to ", " and ");
-            text.append(
-                    isComplete(answer)
-                            ? (hasPolicy
-                                            ? "no failed check was found on the path between %s\n"
-                                            : "no failed check was found between %s; the probes do not"
-                                                    + " test rules for individual pods or ports\n")
-                                    .formatted(both)
-                            : (answer.texts("pending").isEmpty()
-                                            ? "cannot determine what is wrong between %s\n"
-                                            : "the checks between %s are incomplete\n")
-                                    .formatted(both));
-        } else {
-            var link = broken.text("link");
-            text.append(
-                    "the path from %s fails the %s check%s: %s\n"
-                            .formatted(
-                                    title(broken),
-                                    link,
-                                    HOST_LOCAL_LINKS.contains(link)
-                                            ? " on " + broken.text("from")
-                                            : "",
-                                    broken.text("message")));
-            var fix = broken.text("fix");
-            text.append(fix.isEmpty() ? "" : "  - %s\n".formatted(fix));
-        }
-        for (var direction : answer.objects("paths")) {
-            var problem = direction.text("problem");
-            text.append(problem.isEmpty() ? "" : "  - %s\n".formatted(problem));
-            for (var link : direction.objects("links")) {
-                if (link.text("link").equals("translation")) {
-                    text.append(
-                            "  - addresses are translated: %s\n".formatted(link.text("message")));
-                }
-                if (link.text("link").equals("probes")
-                        && link.text("state").equals("unknown")
-                        && answer.texts("pending").isEmpty()) {
-                    text.append("  - %s\n".formatted(link.text("message")));
-                }
-                text.append(
-                        link.text("state").equals("degraded")
-                                ? "  - the path from %s is degraded at the %s link: %s\n"
-                                        .formatted(
-                                                title(direction),
-                                                link.text("link"),
-                                                link.text("message"))
-                                : "");
+        output.print(
+                spec.commandLine().getOut(),
+                () ->
+                        explain
+                                ? PathText.allLinks(withNodeNames(answer))
+                                : PathText.verdict(withNodeNames(answer)),
+                answer::fields);
+        return code(answer).code();
+    }
+
+    private String target() {
+        try {
+            if (port == null && namespace.name() == null) {
+                return to;
             }
+            var given = ConnectionTarget.parse(to);
+            var target =
+                    new ConnectionTarget(
+                            namespace.qualify(given.server()), given.port(), given.protocol());
+            return (port == null ? target : target.withPort(port)).toString();
+        } catch (IllegalArgumentException invalid) {
+            throw new CommandException(
+                    ExitCode.USAGE, String.valueOf(invalid.getMessage()), invalid);
         }
-        return text + (pathIsBroken ? policyText(answer) : "");
+    }
+
+    /**
+     * Returns the exit code for a response. If a node did not respond, the result is unknown and
+     * the command does not report success.
+     */
+    private static ExitCode code(JsonFieldReader answer) {
+        if (answer.object("broken") != null) {
+            return ExitCode.FAILED;
+        }
+        var policy = answer.object("policy");
+        return PathText.isComplete(answer)
+                        && (policy == null || !policy.text("verdict").equals("unknown"))
+                ? ExitCode.DONE
+                : ExitCode.UNREACHABLE;
+    }
+
+    /**
+     * Returns the response with the internal identifiers (subjects) of the two nodes replaced by
+     * their names.
+     */
+    private static JsonFieldReader withNodeNames(JsonFieldReader answer) {
+        var subjects = answer.texts("subjects");
+        return answer.mapStrings(text ->
+                text.replace(subjects.getFirst(), answer.text("from"))
+                        .replace(subjects.getLast(), answer.text("to")));
     }
 }

@@ -27,13 +27,6 @@ public final class OutputOption {
                             + " yaml (default: ${DEFAULT-VALUE}).")
     private Format format = Format.text;
 
-    /** Creates the option with the given format, without running picocli. */
-    public static OutputOption of(boolean json) {
-        var option = new OutputOption();
-        option.format = json ? Format.json : Format.text;
-        return option;
-    }
-
     /** Returns whether the output is meant for programs, as JSON and YAML are. */
     public boolean isStructured() {
         return format == Format.json || format == Format.yaml;

@@ -40,12 +40,8 @@ public sealed interface DiagnosticsRequest {
     /** Lists the ServiceImports that this node computes, without querying other nodes. */
     record ServiceImports() implements DiagnosticsRequest {}
 
-    /**
-     * Reports which nodes have applied a change.
-     *
-     * @param change a prefix of the change's ID; null for all changes
-     */
-    record Convergence(@Nullable String change) implements DiagnosticsRequest {}
+    /** Lists the nodes that have not applied the latest records. */
+    record Convergence() implements DiagnosticsRequest {}
 
     /**
      * Shows the endpoints that a node selects for a Service.
@@ -80,7 +76,7 @@ public sealed interface DiagnosticsRequest {
             case "explain/2" -> new Explain(words.get(1), last, null);
             case "explain/3" -> new Explain(words.get(1), words.get(2), parseTimeout(last));
             case "checks/0", "checks/1" -> new Checks(arguments == 0 ? null : parseTimeout(last));
-            case "convergence/0", "convergence/1" -> new Convergence(arguments == 0 ? null : last);
+            case "convergence/0" -> new Convergence();
             case "service/1", "service/2" ->
                     new Service(words.get(1), arguments == 1 ? null : last);
             case "resolve/2" -> new Resolve(words.get(1), last, null);

@@ -18,7 +18,6 @@ import io.selvedge.node.diagnostics.DiagnosticsRequest.Ping;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Queries;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Resolve;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Service;
-import io.selvedge.node.diagnostics.PeerRequest.Applied;
 import io.selvedge.node.diagnostics.PeerRequest.Check;
 import io.selvedge.node.diagnostics.PeerRequest.Echo;
 import io.selvedge.node.diagnostics.PeerRequest.Endpoints;
@@ -30,7 +29,6 @@ import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.paths.PeerPath;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -38,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -45,7 +44,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers diagnostic queries that need information from several nodes, such as {@code explain},
+ * Answers diagnostic queries that need information from several nodes, such as {@code why-not},
  * {@code doctor} and {@code ping}, by querying each node involved.
  *
  * <p>Responses have the form {@code {"status": .., "body": ..}} with HTTP status codes.
@@ -55,7 +54,6 @@ public final class DiagnosticsService {
     private final StatusRegistry statusRegistry;
     private final RemoteNodeClient remoteNodes;
     private final PingService pings;
-    private final ChangeLog changes;
     private final NodePairDiagnostics pairs;
     private final PodConnectionDiagnostics connections;
     private final Supplier<List<String>> problems;
@@ -71,7 +69,6 @@ public final class DiagnosticsService {
      */
     public DiagnosticsService(
             StatusRegistry statusRegistry,
-            ChangeLog changes,
             QueryTransport remoteNodes,
             EchoSender echoSender,
             PortTester portTester,
@@ -80,7 +77,6 @@ public final class DiagnosticsService {
         this.problems = problems;
         var nodeResolver = new NodeNameResolver(absenceReason);
         this.statusRegistry = statusRegistry;
-        this.changes = changes;
         this.remoteNodes = new RemoteNodeClient(statusRegistry, remoteNodes);
         this.queryRouter = new NodeQueryRouter(statusRegistry, this.remoteNodes, nodeResolver);
         this.pings = new PingService(this.remoteNodes, echoSender, portTester, nodeResolver);
@@ -148,7 +144,7 @@ public final class DiagnosticsService {
                         case Checks(var within) -> checks(state, new QueryDeadline(within));
                         case Clusters() ->
                                 Map.of("clusters", RemoteClusterReport.ofFabric(statusRegistry));
-                        case Convergence(var change) -> convergence(state, change);
+                        case Convergence() -> convergence(state);
                         case DiagnosticsRequest.Pods() -> pods.fields();
                         case DiagnosticsRequest.ServiceImports() ->
                                 ImportDiagnostics.list(statusRegistry.serviceState().inputs());
@@ -202,8 +198,6 @@ public final class DiagnosticsService {
                             NodeCheckResult.local(
                                             name(state, self), statusRegistry, state, revision)
                                     .fields());
-            case Applied() ->
-                    Json.write(ChangeApplyTimings.local(statusRegistry).fields(System.nanoTime()));
             case FlightRecord() ->
                     FlightRecordWriter.answer(
                             statusRegistry.flightRecorder().of(name(state, senderNode)));
@@ -243,7 +237,11 @@ public final class DiagnosticsService {
     /** Collects the check results of all nodes, in the format of {@code checks.schema.json}. */
     private Map<String, @Nullable Object> checks(ViewAndPlan state, QueryDeadline deadline) {
         var body = new LinkedHashMap<String, @Nullable Object>();
-        var results = remoteNodes.queryAll(state, deadline, node -> check(state, node));
+        var results =
+                remoteNodes.queryAll(
+                        state,
+                        deadline,
+                        node -> check(state, node, GrantDigest.of(state.view(), node)));
         var settings = state.view().settings();
         var connectors = new HashSet<String>();
         if (settings != null) {
@@ -278,63 +276,30 @@ public final class DiagnosticsService {
         return body;
     }
 
-    /**
-     * Builds the convergence report for the given change, or for all changes if it is null, in the
-     * format of {@code convergence.schema.json}.
-     */
-    private Map<String, @Nullable Object> convergence(ViewAndPlan state, @Nullable String change) {
-        if (change != null) {
-            index(changes.changes(), change);
-        }
-        var nodes =
+    /** Lists the nodes that have not applied all records that they should receive. */
+    private Map<String, Object> convergence(ViewAndPlan state) {
+        var results =
                 remoteNodes.queryAll(
                         state,
                         new QueryDeadline(null),
-                        node ->
-                                check(state, node)
-                                        .thenCombine(
-                                                applyTimes(state, node),
-                                                (checked, applyTimes) ->
-                                                        new ConvergenceReportBuilder.NodeResponse(
-                                                                node,
-                                                                grant(state, node).site(),
-                                                                checked,
-                                                                applyTimes)));
-        long nanos = System.nanoTime();
-        var time = Instant.now();
-        var lastSeen = statusRegistry.tunnels().lastProbeSuccess(time, nanos / 1_000_000);
-        var known = changes.changes();
-        var report =
-                new ConvergenceReportBuilder(
-                        state().view(),
-                        known,
-                        nodes,
-                        new ConvergenceReportBuilder.QueryTime(time, nanos, lastSeen));
-        return change == null ? report.ofAll() : report.of(index(known, change));
-    }
-
-    private static int index(List<ChangeLog.Change> known, String change) {
-        int index = ChangeLog.find(known, change);
-        if (index < 0) {
-            throw new QueryException(404, ChangeLog.notFoundMessage(known, change));
+                        node -> check(state, node, GrantDigest.expectedOn(state.view(), node)));
+        var outdated = new TreeMap<String, String>();
+        for (var result : results) {
+            if (!result.current()) {
+                outdated.put(
+                        result.node(),
+                        Objects.requireNonNullElse(
+                                result.problem(),
+                                "the node has not received or applied the latest records"));
+            }
         }
-        return index;
+        return Map.of("nodes", results.size(), "outdated", outdated);
     }
 
-    private CompletionStage<ChangeApplyTimings> applyTimes(ViewAndPlan state, Subject node) {
-        return node.equals(state.plan().self())
-                ? CompletableFuture.completedStage(ChangeApplyTimings.local(statusRegistry))
-                : remoteNodes.query(
-                        state,
-                        node,
-                        new Applied(),
-                        reply -> ChangeApplyTimings.of(reply, System.nanoTime()),
-                        _ -> ChangeApplyTimings.NOT_REPORTED);
-    }
-
-    private CompletionStage<NodeCheckResult> check(ViewAndPlan state, Subject node) {
+    private CompletionStage<NodeCheckResult> check(
+            ViewAndPlan state, Subject node, String revision) {
         var name = name(state, node);
-        var revision = GrantDigest.of(state.view(), node);
+
         return node.equals(state.plan().self())
                 ? CompletableFuture.completedStage(
                         NodeCheckResult.local(name, statusRegistry, state, revision))

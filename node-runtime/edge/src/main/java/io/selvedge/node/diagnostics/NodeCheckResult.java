@@ -139,7 +139,7 @@ record NodeCheckResult(
     /**
      * Runs the checks on the local node.
      *
-     * @param revision the digest of this node's records in the querying node's view
+     * @param revision either {@link GrantDigest} of this node in the querying node's view
      */
     static NodeCheckResult local(
             String name, StatusRegistry statusRegistry, ViewAndPlan state, String revision) {
@@ -182,7 +182,9 @@ record NodeCheckResult(
         boolean current =
                 host.fullyApplied()
                         && state.plan().equals(host.plan())
-                        && GrantDigest.of(state.view(), state.plan().self()).equals(revision);
+                        && (GrantDigest.of(state.view(), state.plan().self()).equals(revision)
+                                || GrantDigest.expectedOn(state.view(), state.plan().self())
+                                        .equals(revision));
         return new NodeCheckResult(
                 name,
                 current,

@@ -21,9 +21,6 @@ sealed interface PeerRequest {
     /** Requests the receiver's health, and whether its records match the given digest. */
     record Check(String revision) implements PeerRequest {}
 
-    /** Requests the times at which the receiver applied recent changes. */
-    record Applied() implements PeerRequest {}
-
     /** Requests the events that the receiver has recorded for its tunnel to the sender. */
     record FlightRecord() implements PeerRequest {}
 
@@ -84,7 +81,6 @@ sealed interface PeerRequest {
         return switch (this) {
             case Path(var to) -> "way " + to;
             case Check(var revision) -> "check " + revision;
-            case Applied() -> "landed";
             case FlightRecord() -> "flight";
             case Endpoints(var service) -> "service " + service;
             case Lookup(var name, var type) -> "resolve " + name + " " + type;
@@ -108,7 +104,6 @@ sealed interface PeerRequest {
         return switch (words.getFirst() + "/" + (words.size() - 1)) {
             case "way/1" -> new Path(last);
             case "check/1" -> new Check(last);
-            case "landed/0" -> new Applied();
             case "flight/0" -> new FlightRecord();
             case "service/1" -> new Endpoints(last);
             case "resolve/2" -> new Lookup(words.get(1), last);

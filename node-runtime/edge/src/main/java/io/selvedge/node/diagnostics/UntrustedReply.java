@@ -63,11 +63,6 @@ record UntrustedReply(Map<?, ?> fields) {
         return fields.get(name) instanceof Number number ? Math.max(0, number.longValue()) : null;
     }
 
-    /** Returns a field as a floating-point number, or null if it is not a number. */
-    @Nullable Double real(String name) {
-        return fields.get(name) instanceof Number number ? number.doubleValue() : null;
-    }
-
     List<String> texts(String name) {
         return all(name).stream().map(UntrustedReply::sanitize).toList();
     }

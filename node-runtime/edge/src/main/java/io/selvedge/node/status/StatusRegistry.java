@@ -180,7 +180,6 @@ public final class StatusRegistry {
     private final Heartbeats heartbeats = new Heartbeats(System::nanoTime);
     private final ChangeLatencies changeLatencies =
             new ChangeLatencies(() -> health() == PathHealth.HEALTHY);
-    private final ApplyHistory applyHistory = new ApplyHistory();
     private volatile Supplier<@Nullable Long> dropped = () -> null;
     private volatile Supplier<Optional<IntentSourceState>> intentSource = Optional::empty;
     private volatile Supplier<@Nullable Intent> intent = () -> null;
@@ -364,11 +363,6 @@ public final class StatusRegistry {
         return changeLatencies;
     }
 
-    /** Returns the history of applied configuration revisions. */
-    public ApplyHistory applyHistory() {
-        return applyHistory;
-    }
-
     /**
      * Registers a queue whose backlog is read on demand. Replaces an earlier registration with the
      * same name.
@@ -443,19 +437,19 @@ public final class StatusRegistry {
         } else {
             faults.clear(GRANT_FAULT);
         }
-        recordIfApplied();
+        notifyIfApplied();
     }
 
     @SuppressWarnings("ReferenceEquality") // the core returns the same plan instance until the plan
     // changes
-    private void recordIfApplied() {
+    private void notifyIfApplied() {
         var latest = viewAndPlan;
         var hostState = host;
-        if (latest != null && hostState.fullyApplied() && hostState.plan() == latest.plan()) {
-            applyHistory.onApplied(latest.view(), latest.plan().self(), System.nanoTime());
-            if (changeLatencies.isPending() || applyHistory.isPending()) {
-                notifyChange(); // Their measurements end with the next health evaluation.
-            }
+        if (latest != null
+                && hostState.fullyApplied()
+                && hostState.plan() == latest.plan()
+                && changeLatencies.isPending()) {
+            notifyChange(); // The measurement ends with the next health evaluation.
         }
     }
 
@@ -465,7 +459,7 @@ public final class StatusRegistry {
 
     public void publish(HostState snapshot) {
         host = snapshot;
-        recordIfApplied();
+        notifyIfApplied();
         started.complete(null);
     }
 
@@ -511,12 +505,8 @@ public final class StatusRegistry {
 
     public void publish(Tunnels snapshot) {
         tunnels = snapshot;
-        if ((changeLatencies.isPending() || applyHistory.isPending()) && isOfLatestPlan(snapshot)) {
-            long now = System.nanoTime();
-            changeLatencies.tunnelsProbed(now);
-            if (health() == PathHealth.HEALTHY) {
-                applyHistory.onHealthy(now);
-            }
+        if (changeLatencies.isPending() && isOfLatestPlan(snapshot)) {
+            changeLatencies.tunnelsProbed(System.nanoTime());
         }
     }
 

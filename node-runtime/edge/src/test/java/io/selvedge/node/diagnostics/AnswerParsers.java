@@ -10,7 +10,6 @@ public final class AnswerParsers {
         var _ = PeerRequest.parse(text);
         var reply = UntrustedReply.parse(text);
         NodeCheckResult.of("a", reply).fields();
-        ChangeApplyTimings.of(reply, 0).fields(0);
         PathExplanation.of("a", "b", reply).fields();
     }
 }

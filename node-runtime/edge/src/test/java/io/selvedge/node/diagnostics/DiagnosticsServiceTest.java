@@ -49,7 +49,6 @@ class DiagnosticsServiceTest {
     private final Set<String> unresponsivePods = new TreeSet<>();
     private final Set<IpAddress> frozen = ConcurrentHashMap.newKeySet();
     private CompletableFuture<Boolean> echoCompletion = CompletableFuture.completedFuture(true);
-    private final ChangeLog changes = new ChangeLog(System::nanoTime);
     private final DiagnosticsService cloud = node(0);
     private final DiagnosticsService edge1 = node(1);
     private final DiagnosticsService edge2 = node(2);
@@ -235,7 +234,7 @@ class DiagnosticsServiceTest {
                 .isEqualTo("node 'ndoe2' not found; did you mean node2?");
         assertThat(problem(cloud, "elsewhere"))
                 .endsWith(
-                        "run 'selvedge nodes' to list the nodes, or 'selvedge get pods' for pods");
+                        "run 'selvedge get nodes' to list the nodes, or 'selvedge get pods' for pods");
         assertThat(problem(edge1, "edge5")).contains("a cloud node, which knows all nodes");
     }
 
@@ -260,7 +259,6 @@ class DiagnosticsServiceTest {
         var early =
                 new DiagnosticsService(
                         new StatusRegistry(),
-                        new ChangeLog(System::nanoTime),
                         (_, _, _) -> new CompletableFuture<>(),
                         (_, _, _, _) -> List.of(),
                         (_, _, _, _, _) -> PortTester.Result.NO_REPLY,
@@ -301,7 +299,6 @@ class DiagnosticsServiceTest {
         var starting =
                 new DiagnosticsService(
                         Objects.requireNonNull(statusRegistries.get(0)),
-                        changes,
                         (_, _, _) ->
                                 CompletableFuture.failedStage(
                                         new IllegalStateException("it is starting")),
@@ -323,34 +320,22 @@ class DiagnosticsServiceTest {
     }
 
     @Test
-    void tracksChangeOnAffectedNodes() throws IOException {
-        changes.updateView(fabric.view());
-        changes.recordProgress("earlier", "earlier");
-        changes.recordProgress("5e1f0c3a", "earlier");
+    void listsNodesThatHaveNotAppliedAChange() throws IOException {
         fabric.setCommunityMembers(1, 2);
-        changes.updateView(fabric.view());
         for (var node : List.of(0, 1)) {
             markApplied(node);
         }
         decide(2);
         running.remove(fabric.address(3));
 
-        var body = parse(cloud.answer(List.of("convergence", "5e1f"))).get("body");
+        var body = parse(cloud.answer(List.of("convergence"))).get("body");
         assertThat(JsonSchemas.violations("convergence.schema.json", body.toString())).isEmpty();
-        assertThat(body.at("/change/id").textValue()).isEqualTo("5e1f0c3a");
-        assertThat(body.at("/nodes").findValuesAsText("state"))
-                .containsExactly("healthy", "healthy", "outdated", "unknown");
-        assertThat(body.at("/nodes/1/toKernelSeconds").doubleValue()).isBetween(0.0, 60.0);
-        assertThat(body.at("/sites/1/toKernel/changes").intValue()).isOne();
-
-        var outdated = parse(cloud.answer(List.of("convergence"))).at("/body/nodes");
-        assertThat(outdated.findValuesAsText("node")).containsExactly("node2", "node3");
-        var own = parse(edge1.answer(List.of("convergence"))).get("body");
-        assertThat(own.get("change").isNull()).isTrue();
-        assertThat(own.at("/sites/0/nodes").intValue()).isOne();
-        var unknown = parse(cloud.answer(List.of("convergence", "77")));
-        assertThat(unknown.get("status").intValue()).isEqualTo(404);
-        assertThat(unknown.at("/body/problem").textValue()).contains("5e1f0c3a, earlier");
+        assertThat(body.get("nodes").intValue()).isEqualTo(4);
+        assertThat(body.get("outdated").fieldNames())
+                .toIterable()
+                .containsExactly("node2", "node3");
+        assertThat(parse(edge1.answer(List.of("convergence"))).at("/body/nodes").intValue())
+                .isOne();
     }
 
     /**
@@ -408,7 +393,6 @@ class DiagnosticsServiceTest {
         var diagnostics =
                 new DiagnosticsService(
                         statusRegistry,
-                        node == 0 ? changes : new ChangeLog(System::nanoTime),
                         (to, query, _) -> {
                             if (frozen.contains(to)) {
                                 return new CompletableFuture<>();

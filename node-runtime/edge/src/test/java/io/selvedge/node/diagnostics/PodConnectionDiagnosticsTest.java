@@ -5,7 +5,6 @@ package io.selvedge.node.diagnostics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.cli.node.DoctorCommand;
-import io.selvedge.cli.node.ExplainCommand;
 import io.selvedge.cli.node.WhyNotCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.FabricQueryClient;
@@ -236,7 +235,7 @@ class PodConnectionDiagnosticsTest {
 
     @Test
     void printsPoliciesInExplainAndInJson() {
-        assertThat(run(new ExplainCommand(client(0)), "shop/web", "shop/db:sql"))
+        assertThat(run(new WhyNotCommand(client(0)), "--explain", "shop/web", "shop/db:sql"))
                 .contains("node1 to node2", "rule ingress[0]");
         for (var from : List.of("shop/web", "shop/cache")) {
             var json = whyNot(0, from + " shop/db:sql -o json").replaceFirst("exit \\d$", "");
@@ -582,7 +581,6 @@ class PodConnectionDiagnosticsTest {
         status.setIntent(() -> node == 0 ? intent : null);
         return new DiagnosticsService(
                 status,
-                new ChangeLog(System::nanoTime),
                 (to, query, _) -> {
                     int other = to.bytes().toArray()[3] - 10;
                     var reply = node(other).answerRemote(fabric.address(node), query);

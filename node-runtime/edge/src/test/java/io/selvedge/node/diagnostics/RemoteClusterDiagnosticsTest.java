@@ -262,7 +262,6 @@ class RemoteClusterDiagnosticsTest {
                         .fabricAddress();
         return new DiagnosticsService(
                 status,
-                new ChangeLog(System::nanoTime),
                 (_, line, _) ->
                         CompletableFuture.completedStage(node(EDGE).answerRemote(connector, line)),
                 (_, to, _, _) -> {

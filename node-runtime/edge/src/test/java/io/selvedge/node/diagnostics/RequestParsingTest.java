@@ -18,7 +18,6 @@ class RequestParsingTest {
         Map.of(
                         "way beijing/a", new PeerRequest.Path("beijing/a"),
                         "check 5e1f", new PeerRequest.Check("5e1f"),
-                        "landed", new PeerRequest.Applied(),
                         "flight", new PeerRequest.FlightRecord(),
                         "service shop/till", new PeerRequest.Endpoints("shop/till"),
                         "resolve till A", new PeerRequest.Lookup("till", "A"),
@@ -50,7 +49,7 @@ class RequestParsingTest {
         Map.of(
                         "explain a b", new DiagnosticsRequest.Explain("a", "b", null),
                         "checks 60", new DiagnosticsRequest.Checks(Duration.ofMillis(60)),
-                        "convergence", new DiagnosticsRequest.Convergence(null),
+                        "convergence", new DiagnosticsRequest.Convergence(),
                         "service till", new DiagnosticsRequest.Service("till", null),
                         "service till a", new DiagnosticsRequest.Service("till", "a"),
                         "resolve till A", new DiagnosticsRequest.Resolve("till", "A", null),
