@@ -6,7 +6,6 @@ import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.HostOutage;
 import io.selvedge.lab.Lab;
-import io.selvedge.lab.LabSession;
 import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.lab.PingReport;
 import io.selvedge.lab.Pinger;
@@ -36,12 +35,7 @@ record FailoverBenchmark(Path manifests, int times, ProgressPrinter progress) im
 
     @Override
     public List<Measurement> measure(GitCheckout build) {
-        try {
-            build.lab("up", "-f", manifests.toString());
-            return measure(LabSession.of(GitCheckout.LAB, progress).open());
-        } finally {
-            build.removeLab();
-        }
+        return build.measureLab(manifests, progress, this::measure);
     }
 
     private List<Measurement> measure(Lab lab) {

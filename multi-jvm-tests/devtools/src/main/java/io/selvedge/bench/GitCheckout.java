@@ -3,8 +3,11 @@
 package io.selvedge.bench;
 
 import io.selvedge.lab.InterruptGuard;
+import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
+import io.selvedge.lab.LabSession;
 import io.selvedge.lab.ProcessRunner;
+import io.selvedge.lab.ProgressPrinter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,30 +26,20 @@ public final class GitCheckout implements AutoCloseable {
     /** The name of the lab that all benchmarks use. */
     static final String LAB = "bench";
 
-    private enum Kind {
-        CURRENT,
-        EXISTING_BASELINE,
-        TEMPORARY_BASELINE
-    }
-
     private final String name;
     private final Path directory;
-    private final Kind kind;
+    private final boolean temporary;
 
-    private GitCheckout(String name, Path directory, Kind kind) {
+    private GitCheckout(String name, Path directory, boolean temporary) {
         this.name = name;
         this.directory = directory;
-        this.kind = kind;
+        this.temporary = temporary;
     }
 
     /** Returns the Git checkout that contains the given directory. */
     public static GitCheckout containing(Path inside) {
-        return containing(inside, Kind.CURRENT);
-    }
-
-    private static GitCheckout containing(Path inside, Kind kind) {
         var top = Path.of(git(inside, "rev-parse", "--show-toplevel"));
-        return new GitCheckout(git(top, "describe", "--always", "--dirty"), top, kind);
+        return new GitCheckout(git(top, "describe", "--always", "--dirty"), top, false);
     }
 
     /** Returns the Git checkout of the running build. */
@@ -62,7 +55,7 @@ public final class GitCheckout implements AutoCloseable {
      */
     GitCheckout baseline(String source) {
         return Files.isRegularFile(Path.of(source, "selvedge"))
-                ? containing(Path.of(source), Kind.EXISTING_BASELINE)
+                ? containing(Path.of(source))
                 : at(source);
     }
 
@@ -76,7 +69,7 @@ public final class GitCheckout implements AutoCloseable {
         var hash = git(directory, "rev-parse", "--verify", "--short", commit + "^{commit}");
         try {
             var tree = Files.createTempDirectory("selvedge-" + hash + "-");
-            var checkout = new GitCheckout(hash, tree, Kind.TEMPORARY_BASELINE);
+            var checkout = new GitCheckout(hash, tree, true);
             boolean done = false;
             try {
                 git(directory, "worktree", "add", "--detach", tree.toString(), hash);
@@ -139,6 +132,24 @@ public final class GitCheckout implements AutoCloseable {
         return selvedge(command.toArray(String[]::new));
     }
 
+    /** A measurement in a running lab. */
+    interface LabMeasurement {
+        List<Measurement> measure(Lab lab) throws IOException;
+    }
+
+    /** Starts the benchmark lab from the given manifests, measures it and removes it. */
+    List<Measurement> measureLab(
+            Path manifests, ProgressPrinter progress, LabMeasurement measurement) {
+        try {
+            lab("up", "-f", manifests.toString());
+            return measurement.measure(LabSession.of(LAB, progress).open());
+        } catch (IOException failed) {
+            throw new LabException("the benchmark failed: " + failed, failed);
+        } finally {
+            removeLab();
+        }
+    }
+
     /** Removes the benchmark lab, even if the current thread has been interrupted. */
     void removeLab() {
         InterruptGuard.runCleanup(() -> lab("down"));
@@ -149,10 +160,7 @@ public final class GitCheckout implements AutoCloseable {
      * includes that work.
      */
     void build() {
-        selvedge("version");
-        // Ignore the exit code. The launcher of an older commit has no 'build' command, but has
-        // already created its CDS archives during 'version' above.
-        ProcessRunner.run(List.of(file("selvedge").toString(), "build"), "");
+        selvedge("build");
     }
 
     /**
@@ -161,7 +169,7 @@ public final class GitCheckout implements AutoCloseable {
      */
     @Override
     public void close() {
-        if (kind == Kind.TEMPORARY_BASELINE) {
+        if (temporary) {
             InterruptGuard.runCleanup(
                     () -> git(directory, "worktree", "remove", "--force", directory.toString()));
         }

@@ -6,7 +6,6 @@ import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
-import io.selvedge.lab.LabSession;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.Pinger;
 import io.selvedge.lab.ProgressPrinter;
@@ -46,18 +45,15 @@ record ProbeBenchmark(Path manifests, int times, ProgressPrinter progress) imple
 
     @Override
     public List<Measurement> measure(GitCheckout build) {
-        try {
-            build.lab("up", "-f", manifests.toString());
-            var lab = LabSession.of(GitCheckout.LAB, progress).open();
-            var idle = bytes(lab);
-            try (var _ =
-                    Pinger.start(
-                            "cloud", lab.netns(EDGE + "-a"), null, lab.podAddress("cloud1-a"))) {
-                Await.sleep(COOL_DOWN);
-                return Stream.concat(idle.stream(), measureDetection(lab).stream()).toList();
-            }
-        } finally {
-            build.removeLab();
+        return build.measureLab(manifests, progress, this::measure);
+    }
+
+    private List<Measurement> measure(Lab lab) {
+        var idle = bytes(lab);
+        try (var _ =
+                Pinger.start("cloud", lab.netns(EDGE + "-a"), null, lab.podAddress("cloud1-a"))) {
+            Await.sleep(COOL_DOWN);
+            return Stream.concat(idle.stream(), measureDetection(lab).stream()).toList();
         }
     }
 

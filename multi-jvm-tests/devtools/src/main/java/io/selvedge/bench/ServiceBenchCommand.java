@@ -2,14 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.cli.support.OutputOption;
-import io.selvedge.lab.ProgressPrinter;
 import java.util.List;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code selvedge bench services}, which compares the cost of programming services on an
@@ -21,7 +15,7 @@ import picocli.CommandLine.Spec;
                 "Measure an edge with up to 30,000 services, and compare it with"
                         + " kube-proxy and iptables-restore. Takes about 15 minutes.",
         footer = "  selvedge bench services -o json")
-final class ServiceBenchCommand implements Callable<Integer> {
+final class ServiceBenchCommand extends AbstractComparisonCommand {
     /** The ratios to report, each given as its name, its numerator and its denominator. */
     private static final List<List<String>> RATIOS =
             List.of(
@@ -34,15 +28,7 @@ final class ServiceBenchCommand implements Callable<Integer> {
                     List.of("iptables-change", "changeP99_10000", "iptablesChange_10000"),
                     List.of("iptables-load", "load_10000", "iptablesLoad_10000"));
 
-    @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private OutputOption output = new OutputOption();
-
-    @Override
-    public Integer call() {
-        return ComparisonBenchmark.run(
-                new ServiceBenchmark(new ProgressPrinter(System.err)),
-                RATIOS,
-                output,
-                spec.commandLine().getOut());
+    ServiceBenchCommand() {
+        super(ServiceBenchmark::new, RATIOS);
     }
 }

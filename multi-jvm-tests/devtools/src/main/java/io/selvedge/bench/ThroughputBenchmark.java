@@ -5,8 +5,6 @@ package io.selvedge.bench;
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
-import io.selvedge.lab.LabException;
-import io.selvedge.lab.LabSession;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import java.io.IOException;
@@ -36,14 +34,7 @@ record ThroughputBenchmark(Path manifests, ProgressPrinter progress) implements 
 
     @Override
     public List<Measurement> measure(GitCheckout build) {
-        try {
-            build.lab("up", "-f", manifests.toString());
-            return measure(LabSession.of(GitCheckout.LAB, progress).open());
-        } catch (IOException failed) {
-            throw new LabException("the throughput benchmark failed: " + failed, failed);
-        } finally {
-            build.removeLab();
-        }
+        return build.measureLab(manifests, progress, this::measure);
     }
 
     private List<Measurement> measure(Lab lab) throws IOException {

@@ -11,7 +11,6 @@ import io.selvedge.driver.ipsec.LocalIkeKeyPair;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
-import io.selvedge.lab.LabSession;
 import io.selvedge.lab.ProgressPrinter;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
@@ -49,14 +48,7 @@ record TunnelBenchmark(
 
     @Override
     public List<Measurement> measure(GitCheckout build) {
-        try {
-            build.lab("up", "-f", manifests.toString());
-            return measure(LabSession.of(GitCheckout.LAB, progress).open());
-        } catch (IOException failed) {
-            throw new LabException("failed to emulate the edges: " + failed, failed);
-        } finally {
-            build.removeLab();
-        }
+        return build.measureLab(manifests, progress, this::measure);
     }
 
     private List<Measurement> measure(Lab lab) throws IOException {

@@ -6,35 +6,46 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.lab.InterruptGuard;
-import java.io.PrintWriter;
+import io.selvedge.lab.ProgressPrinter;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
 
 /**
- * Runs a benchmark that compares Selvedge with other software, and prints the measurements and
- * their ratios.
+ * The base class for benchmark commands that compare Selvedge with other software, and print the
+ * measurements and their ratios.
  */
-final class ComparisonBenchmark {
-    private ComparisonBenchmark() {}
+abstract class AbstractComparisonCommand implements Callable<Integer> {
+    @Spec private CommandSpec spec = CommandSpec.create();
+    @Mixin private OutputOption output = new OutputOption();
+    private final Function<ProgressPrinter, Benchmark> benchmark;
+    private final List<List<String>> ratioSpecs;
 
     /**
-     * Runs the benchmark on the current build, prints the results and returns the exit code.
+     * Creates the command.
      *
      * @param ratioSpecs the ratios to report, each given as its name, the numerator's measurement
      *     name and the denominator's measurement name
      */
-    static int run(
-            Benchmark benchmark,
-            List<List<String>> ratioSpecs,
-            OutputOption output,
-            PrintWriter out) {
+    AbstractComparisonCommand(
+            Function<ProgressPrinter, Benchmark> benchmark, List<List<String>> ratioSpecs) {
+        this.benchmark = benchmark;
+        this.ratioSpecs = ratioSpecs;
+    }
+
+    @Override
+    public Integer call() {
         try (var _ = new InterruptGuard();
                 var current = GitCheckout.current()) {
-            var results = benchmark.measure(current);
+            var results = benchmark.apply(new ProgressPrinter(System.err)).measure(current);
             var values =
                     results.stream()
                             .collect(Collectors.toMap(Measurement::name, Measurement::value));
@@ -55,7 +66,10 @@ final class ComparisonBenchmark {
                             new MeasurementSeries(current.name(), List.of(results)), null);
             var document = new LinkedHashMap<String, Object>(Map.of("ratios", ratios));
             document.putAll(measured.document());
-            output.print(out, () -> measured.table() + "\n" + table, () -> document);
+            output.print(
+                    spec.commandLine().getOut(),
+                    () -> measured.table() + "\n" + table,
+                    () -> document);
             return ExitCode.DONE.code();
         }
     }
