@@ -277,7 +277,7 @@ public final class ConnectivityExplainer {
                     "");
         } else {
             var own = fault();
-            var cause = own != null && own.step() == Step.NODE ? own.message() : null;
+            var cause = own != null && own.step() == Step.NODE ? own.text() : null;
             addBroken(
                     Check.PATH,
                     "no path for %s; %s"
@@ -296,7 +296,7 @@ public final class ConnectivityExplainer {
      */
     private @Nullable String relayFallback() {
         var fault = fault();
-        return fault != null && fault.step() == Step.RELAYED ? fault.message() : null;
+        return fault != null && fault.step() == Step.RELAYED ? fault.text() : null;
     }
 
     private String describePath(PeerPath path) {
@@ -319,7 +319,7 @@ public final class ConnectivityExplainer {
         var fault = health == null || health.health() != PathHealth.DOWN ? null : health.fault();
         return fault == null || fault.equals(Fault.DIAGNOSING)
                 ? ConnectivityExplanation.DIAGNOSIS_PENDING
-                : fault.message();
+                : fault.text();
     }
 
     private void checkIke() {
@@ -393,7 +393,7 @@ public final class ConnectivityExplainer {
         var fault = fault();
         var own = context.faults().get(component);
         if (fault != null && fault.step() == step) {
-            addBroken(link, fault.message(), healthyReason.records(), "");
+            addBroken(link, fault.text(), healthyReason.records(), "");
         } else if (own != null) {
             add(
                     link,
@@ -415,7 +415,7 @@ public final class ConnectivityExplainer {
         boolean never = health.lastReplyAt() == HealthProbeHistory.ProbeSummary.NEVER;
         var since = never ? "" : age(health.lastReplyAt());
         var fault = relayFallback() == null ? health.fault() : null;
-        var diagnosis = fault == null ? "" : fault.message();
+        var diagnosis = fault == null ? "" : fault.text();
         switch (health.health()) {
             case HEALTHY, DEGRADED ->
                     add(

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
+import io.selvedge.model.Problem;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,18 +23,27 @@ public record PeerHealth(
     /**
      * The first problem on the path that stops packets to a peer.
      *
-     * @param message a description of the problem and how to fix it
+     * @param problem the cause; its code is empty unless the cause is that fault of a component
      * @param own whether the problem is certainly on this host; false if an offline or misbehaving
      *     peer could produce the same evidence
      */
-    public record Fault(Step step, String message, boolean own) {
+    public record Fault(Step step, Problem problem, boolean own) {
         /** The fault reported for a missing tunnel until the diagnosis has found the cause. */
         public static final Fault DIAGNOSING =
-                new Fault(Step.TUNNEL, "no tunnel is established; diagnosing the cause");
+                new Fault(Step.TUNNEL, "no tunnel is established; diagnosing the cause", "");
 
         /** Creates a fault that is attributed to this host if its step is on this host. */
-        public Fault(Step step, String message) {
-            this(step, message, step.isOnThisHost());
+        public Fault(Step step, Problem problem) {
+            this(step, problem, step.isOnThisHost());
+        }
+
+        public Fault(Step step, String message, String fix) {
+            this(step, Problem.error(message, fix));
+        }
+
+        /** Returns the message with the fix. */
+        public String text() {
+            return problem.toString();
         }
     }
 

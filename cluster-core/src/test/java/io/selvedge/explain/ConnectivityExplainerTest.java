@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.explain.ConnectivityExplanation.Check;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.State;
+import io.selvedge.model.Problem;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
@@ -135,7 +136,10 @@ class ConnectivityExplainerTest {
     @Test
     void relayFallbackDegradesOnlyPathCheck() {
         path("node2", PeerPath.State.UP, PathType.RELAY);
-        health("node2", PathHealth.HEALTHY, new Fault(Step.RELAYED, "chain X drops IKE"));
+        health(
+                "node2",
+                PathHealth.HEALTHY,
+                new Fault(Step.RELAYED, Problem.error("chain X drops IKE")));
         assertThat(explain("node2").links())
                 .filteredOn(each -> each.state() != State.OK)
                 .singleElement()
@@ -149,7 +153,10 @@ class ConnectivityExplainerTest {
     @Test
     void failsPathCheckWithoutTunnel() {
         path("node2", PeerPath.State.DOWN, PathType.NONE);
-        health("node2", PathHealth.DOWN, new Fault(Step.TUNNEL, "no reply from 10.99.2.2"));
+        health(
+                "node2",
+                PathHealth.DOWN,
+                new Fault(Step.TUNNEL, Problem.error("no reply from 10.99.2.2")));
         var broken = rootCause(explain("node2")).orElseThrow();
         assertThat(broken.link()).isEqualTo(Check.PATH);
         assertThat(broken.fix()).isEqualTo("no reply from 10.99.2.2");
@@ -177,7 +184,7 @@ class ConnectivityExplainerTest {
     @CsvSource({"FIREWALL, FILTER", "ROUTE, ROUTE", "NODE, PATH"})
     void prefersRootCauseOverMissingTunnel(Step step, Check link) {
         path("node2", PeerPath.State.DOWN, PathType.NONE);
-        health("node2", PathHealth.DOWN, new Fault(step, "dropped by chain X"));
+        health("node2", PathHealth.DOWN, new Fault(step, Problem.error("dropped by chain X")));
         var broken = rootCause(explain("node2")).orElseThrow();
         assertThat(broken.link()).isEqualTo(link);
         assertThat(broken.message()).contains("dropped by chain X");
@@ -194,7 +201,7 @@ class ConnectivityExplainerTest {
     @ParameterizedTest
     @CsvSource({"FIREWALL, FILTER", "ROUTE, ROUTE", "REMOTE, PROBES"})
     void attributesPacketDropToMatchingCheck(Step step, Check link) {
-        health("node2", PathHealth.DOWN, new Fault(step, "dropped by chain X"));
+        health("node2", PathHealth.DOWN, new Fault(step, Problem.error("dropped by chain X")));
         var broken = rootCause(explain("node2")).orElseThrow();
         assertThat(broken.link()).isEqualTo(link);
         assertThat(broken.message() + broken.fix()).contains("dropped by chain X");

@@ -5,6 +5,7 @@ package io.selvedge.plan.service;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.plan.service.EndpointLocality.Reachability;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param warning the reason why the API server is probably unreachable; null if there is none
  */
 record ApiServerAccess(
-        List<EndpointCandidate> candidates, @Nullable String note, @Nullable String warning) {
+        List<EndpointCandidate> candidates, @Nullable String note, @Nullable Problem warning) {
     /** The ranges that are not routed on the Internet (RFC 1918, RFC 6598 and RFC 4193). */
     private static final List<Cidr> PRIVATE =
             Stream.of("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7")
@@ -95,16 +96,18 @@ record ApiServerAccess(
                         == Reachability.UNDERLAY;
     }
 
-    private static String warning(IpAddress server, EndpointLocality locality) {
-        return ("pods reach the API server at the private address %s only if this node's own"
-                        + " network has a route to it, because %s, or let the API server advertise"
-                        + " a public address")
-                .formatted(
-                        server,
-                        locality.own().access().denied()
-                                ? "the Node is isolated from the cloud: remove its cloud-access"
-                                        + " label"
-                                : "no connector forwards to it: update Selvedge on the cloud nodes"
-                                        + " and give a connector a pod CIDR of that IP family");
+    private static Problem warning(IpAddress server, EndpointLocality locality) {
+        boolean denied = locality.own().access().denied();
+        return Problem.warning(
+                "pods reach the API server at the private address %s only if this node's own network has a route to it, because %s"
+                        .formatted(
+                                server,
+                                denied
+                                        ? "the Node is isolated from the cloud"
+                                        : "no connector forwards to it"),
+                (denied
+                                ? "remove its cloud-access label"
+                                : "give a connector a pod CIDR of that IP family")
+                        + ", or let the API server advertise a public address");
     }
 }

@@ -4,6 +4,7 @@ package io.selvedge.plan.service;
 
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.PathHealth;
@@ -59,17 +60,20 @@ public final class ServiceExporter {
     }
 
     /** Returns a warning about the global Services that cannot be exported, or null. */
-    public @Nullable String warning() {
+    public @Nullable Problem warning() {
         var first = rejected.firstEntry();
         return first == null
                 ? null
-                : "Service %s is not exported%s, because %s: change the Service or the Cluster on the host, or remove its ServiceExport and the label fabedge.io/global-service"
-                        .formatted(
-                                first.getKey(),
-                                rejected.size() == 1
-                                        ? ""
-                                        : " (nor are %d others)".formatted(rejected.size() - 1),
-                                first.getValue());
+                : Problem.warning(
+                        "Service %s is not exported%s, because %s"
+                                .formatted(
+                                        first.getKey(),
+                                        rejected.size() == 1
+                                                ? ""
+                                                : " (nor are %d others)"
+                                                        .formatted(rejected.size() - 1),
+                                        first.getValue()),
+                        "change the Service or the Cluster on the host, or remove its ServiceExport and the label fabedge.io/global-service");
     }
 
     /**

@@ -6,6 +6,7 @@ import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
+import io.selvedge.model.Problem;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.service.ServiceFrontend.Backend;
@@ -53,7 +54,7 @@ public final class ServiceFrontendPlanner {
     private final SortedMap<String, ServicePlanner.HealthCheck> healthChecks = new TreeMap<>();
 
     /** The first warning of each Service that has any. */
-    private final SortedMap<String, String> warnings = new TreeMap<>();
+    private final SortedMap<String, Problem> warnings = new TreeMap<>();
 
     private TrustedServices services;
     private EndpointLocality locality;
@@ -204,22 +205,24 @@ public final class ServiceFrontendPlanner {
     }
 
     /** Returns a warning about the Services that do not fully work on this node, or null. */
-    public @Nullable String warning() {
+    public @Nullable Problem warning() {
         var first = warnings.firstEntry();
         return first == null
                 ? null
-                : "Service %s: %s%s"
-                        .formatted(
-                                first.getKey(),
-                                first.getValue(),
-                                warnings.size() == 1
-                                        ? ""
-                                        : " (other Services with warnings: %s)"
-                                                .formatted(
-                                                        warnings.keySet().stream()
-                                                                .skip(1)
-                                                                .limit(10)
-                                                                .toList()));
+                : first.getValue()
+                        .withMessage(
+                                "Service %s: %s%s"
+                                        .formatted(
+                                                first.getKey(),
+                                                first.getValue().message(),
+                                                warnings.size() == 1
+                                                        ? ""
+                                                        : " (other Services with warnings: %s)"
+                                                                .formatted(
+                                                                        warnings.keySet().stream()
+                                                                                .skip(1)
+                                                                                .limit(10)
+                                                                                .toList())));
     }
 
     /** Passes every frontend to the consumer. Must be called once before {@link #next}. */
@@ -344,7 +347,7 @@ public final class ServiceFrontendPlanner {
             hostPorts.put(service, ports);
         }
         healthChecks.compute(service, (_, _) -> planner == null ? null : planner.healthCheck());
-        var found = planner == null ? List.<String>of() : planner.warnings();
+        var found = planner == null ? List.<Problem>of() : planner.warnings();
         warnings.compute(service, (_, _) -> found.isEmpty() ? null : found.getFirst());
         return planner == null ? List.of() : planner.frontends();
     }

@@ -5,6 +5,7 @@ package io.selvedge.plan.service;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
+import io.selvedge.model.Problem;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
@@ -210,7 +211,7 @@ public final class ServicePlanner {
     }
 
     /** Returns the parts of the Service that do not work on this node, each with its fix. */
-    public List<String> warnings() {
+    public List<Problem> warnings() {
         if (spec.options().otherProxy()) {
             return List.of();
         }
@@ -227,18 +228,20 @@ public final class ServicePlanner {
         for (var address : spec.exposure().addresses()) {
             if (locality.isReserved(address)) {
                 warnings.add(
-                        ("external address %s is not served because Selvedge uses it for the"
-                                        + " fabric or for DNS: choose another address")
-                                .formatted(address));
+                        Problem.warning(
+                                "external address %s is not served because Selvedge uses it for the fabric or for DNS"
+                                        .formatted(address),
+                                "choose another address"));
             }
         }
         return warnings;
     }
 
-    private static String reservedPortWarning(String field, int port) {
-        return ("%s %d is not served because the node itself needs that port: use a port from"
-                        + " 30000 to 32767")
-                .formatted(field, port);
+    private static Problem reservedPortWarning(String field, int port) {
+        return Problem.warning(
+                "%s %d is not served because the node itself needs that port"
+                        .formatted(field, port),
+                "use a port from 30000 to 32767");
     }
 
     /**

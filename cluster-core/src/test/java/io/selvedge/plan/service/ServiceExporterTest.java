@@ -107,6 +107,7 @@ class ServiceExporterTest {
 
         assertThat(next(LATER)).isEmpty();
         assertThat(exporter.warning())
+                .asString()
                 .contains("kube-system/dns", "may not export from namespace kube-system");
     }
 

@@ -99,6 +99,7 @@ class ServicePlannerTest {
         var all = new ServiceFrontendPlanner(fixture.services, fixture.locality());
         all.forEach(_ -> {});
         assertThat(all.warning())
+                .asString()
                 .startsWith("Service shop/till: external address " + address + " is not served");
         fixture.putService(till(pod(1)));
         assertThat(all.next(fixture.services, fixture.locality())).isNotNull();
@@ -192,7 +193,7 @@ class ServicePlannerTest {
         assertThat(planner.frontends().getFirst().backends()).hasToString(backends);
         assertThat(planner.warnings())
                 .hasSize(warns ? 1 : 0)
-                .allMatch(warning -> warning.contains("remove its cloud-access label"));
+                .allMatch(warning -> warning.fix().contains("remove its cloud-access label"));
     }
 
     @Test

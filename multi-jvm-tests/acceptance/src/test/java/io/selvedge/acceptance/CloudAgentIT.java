@@ -148,7 +148,7 @@ class CloudAgentIT {
         var rule = "iptables -%s FORWARD -i flannel.1 -j DROP";
         fabric.run("cloud1", "sh", "-c", calico ? "iptables -P FORWARD DROP" : rule.formatted("I"));
         awaitFault("cloud1", "relay", "chain FORWARD");
-        awaitFault("cloud2", "edges", "chain FORWARD");
+
         fabric.run(
                 "cloud1", "sh", "-c", calico ? "iptables -P FORWARD ACCEPT" : rule.formatted("D"));
     }

@@ -3,7 +3,6 @@
 package io.selvedge.acceptance;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.selvedge.lab.Await;
 import io.selvedge.lab.NetworkPartition;
@@ -189,16 +188,12 @@ class ForeignFirewallsIT extends HostileHost {
         }
     }
 
-    /** Tailscale installs this rule. It also blocks the cloud's queries to the node. */
+    /** Tailscale installs this rule. */
     @Test
-    void reportsRuleThatBlocksFabricAddressesOnNodeAndInCloud() {
+    void reportsRuleThatBlocksFabricAddresses() {
         var drop = "iptables -%s INPUT -s 100.64.0.0/10 ! -i tailscale0 -j DROP";
         try (var _ = applyForeignChange("edge1", drop.formatted("A"), drop.formatted("D"))) {
             assertFaultReported("edge1", "cannot receive records");
-            await().atMost(TIMEOUT)
-                    .untilAsserted(() ->
-                            assertThat(fabric.query("cloud1", "checks"))
-                                    .contains("edge1 reports: this node cannot receive records"));
         }
         assertThat(Await.until(TIMEOUT, () -> fabric.status("edge1").isHealthy())).isTrue();
     }

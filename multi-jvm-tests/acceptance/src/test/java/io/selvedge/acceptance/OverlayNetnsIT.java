@@ -428,7 +428,7 @@ class OverlayNetnsIT {
                 HostResourceDiff.between(
                         driver.observe(), FLANNEL.plan(CONNECTOR, FLANNEL.joined()).ip()));
 
-        assertThat(driver.findConflict()).contains("modprobe vxlan");
+        assertThat(driver.findConflict()).asString().contains("modprobe vxlan");
         assertThat(host.exec("ip route")).contains("unreachable 244.0.0.0/6");
 
         var route =

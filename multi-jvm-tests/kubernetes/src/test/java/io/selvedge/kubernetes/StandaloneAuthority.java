@@ -21,7 +21,7 @@ import io.selvedge.model.RecordSlot;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
@@ -79,8 +79,7 @@ final class StandaloneAuthority implements AutoCloseable {
                                         identity,
                                         this::view,
                                         () -> null,
-                                        new ActiveFaults(),
-                                        new ActiveFaults(),
+                                        new ActiveProblems(),
                                         (_, _) ->
                                                 CompletableFuture.failedStage(
                                                         new TimeoutException()),

@@ -4,6 +4,7 @@ package io.selvedge.cloud;
 
 import io.selvedge.enrollment.CertificateRenewer;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Problem;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
@@ -51,18 +52,22 @@ record CertificateRenewalLoop(CertificateRenewer renewer, NodeAuthority.Host hos
                             node -> isReachable(isConnector, seen.get(node), now),
                             now);
             if (rejections.isEmpty()) {
-                host.faults().clear(FAULT_KEY);
+                host.problems().clear(FAULT_KEY);
             } else {
-                host.faults()
-                        .raise(
+                host.problems()
+                        .set(
                                 FAULT_KEY,
-                                "failed to renew the certificate of %s: %s"
-                                        .formatted(
-                                                rejections.firstKey(),
-                                                rejections.get(rejections.firstKey())));
+                                Problem.error(
+                                        "failed to renew the certificate of %s: %s"
+                                                .formatted(
+                                                        rejections.firstKey(),
+                                                        rejections.get(rejections.firstKey()))));
             }
         } catch (IOException | RuntimeException failed) {
-            host.faults().raise(FAULT_KEY, "failed to renew certificates: " + failed.getMessage());
+            host.problems()
+                    .set(
+                            FAULT_KEY,
+                            Problem.error("failed to renew certificates: " + failed.getMessage()));
         }
     }
 

@@ -52,7 +52,7 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
                         host.publish(),
                         exports == null ? objects : objects.andThen(exports));
         authority.runInBackground(
-                "journal-watch", new JournalMonitor(authority::closedFile, host.faults()));
+                "journal-watch", new JournalMonitor(authority::closedFile, host.problems()));
         if (cluster != null) {
             authority.runInBackground(
                     "operator",

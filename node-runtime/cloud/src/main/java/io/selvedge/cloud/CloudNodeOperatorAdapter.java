@@ -12,6 +12,7 @@ import io.selvedge.kube.status.NodePollResult;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Problem;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import java.io.IOException;
@@ -128,9 +129,12 @@ record CloudNodeOperatorAdapter(
     @Override
     public void reportError(@Nullable String error) {
         if (error == null) {
-            host.faults().clear(FAULT_KEY);
+            host.problems().clear(FAULT_KEY);
         } else {
-            host.faults().raise(FAULT_KEY, "failed to reconcile pods and IPPools: " + error);
+            host.problems()
+                    .set(
+                            FAULT_KEY,
+                            Problem.error("failed to reconcile pods and IPPools: " + error));
         }
     }
 }

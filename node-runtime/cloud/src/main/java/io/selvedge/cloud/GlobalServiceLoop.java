@@ -7,6 +7,7 @@ import io.selvedge.imports.DerivedServiceAllocator;
 import io.selvedge.imports.ImportPlanner;
 import io.selvedge.kube.imports.KubeImportWriter;
 import io.selvedge.kube.imports.ServiceExportStatusWriter;
+import io.selvedge.model.Problem;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.node.settings.DnsSettings;
 import java.time.Duration;
@@ -155,16 +156,17 @@ final class GlobalServiceLoop implements Runnable {
     private void report(List<String> problems) {
         int shown = Math.min(problems.size(), MAX_REPORTED_PROBLEMS);
         if (problems.isEmpty()) {
-            host.warnings().clear(WARNING);
+            host.problems().clear(WARNING);
         } else {
-            host.warnings()
-                    .raise(
+            host.problems()
+                    .set(
                             WARNING,
-                            String.join("; ", problems.subList(0, shown))
-                                    + (shown == problems.size()
-                                            ? ""
-                                            : "; and %d more problems"
-                                                    .formatted(problems.size() - shown)));
+                            Problem.warning(
+                                    String.join("; ", problems.subList(0, shown))
+                                            + (shown == problems.size()
+                                                    ? ""
+                                                    : "; and %d more problems"
+                                                            .formatted(problems.size() - shown))));
         }
     }
 }

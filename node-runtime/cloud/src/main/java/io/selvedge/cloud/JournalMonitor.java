@@ -2,7 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cloud;
 
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.model.Problem;
+import io.selvedge.node.status.ActiveProblems;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Supplier;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param closedDirectory supplies the directory of the journal file if the file is closed, and null
  *     otherwise
  */
-record JournalMonitor(Supplier<@Nullable Path> closedDirectory, ActiveFaults faults)
+record JournalMonitor(Supplier<@Nullable Path> closedDirectory, ActiveProblems problems)
         implements Runnable {
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(3);
     private static final long MIN_FREE_BYTES = 16 << 20;
@@ -46,10 +47,11 @@ record JournalMonitor(Supplier<@Nullable Path> closedDirectory, ActiveFaults fau
                                     + " node must restart to reopen it")
                             .formatted(directory));
         }
-        faults.raise(
+        problems.set(
                 "journal",
-                ("the authority cannot apply changes because the disk of %s is full:"
-                                + " free some space, and the node restarts automatically")
-                        .formatted(directory));
+                Problem.error(
+                        "the authority cannot apply changes because the disk of %s is full"
+                                .formatted(directory),
+                        "free some space, and the node restarts automatically"));
     }
 }

@@ -12,6 +12,7 @@ import io.selvedge.kube.token.TokenReviews;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Intent;
+import io.selvedge.model.Problem;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
@@ -74,18 +75,19 @@ record TokenJoinServer(
             if (!conflict.isEmpty()) {
                 throw new IOException(conflict);
             }
-            host.faults().clear(FAULT_KEY);
+            host.problems().clear(FAULT_KEY);
             while (listener != null && isNeeded()) {
                 Thread.sleep(settings == null ? POLL_INTERVAL.toMillis() : Long.MAX_VALUE);
             }
         } catch (IOException failed) {
-            host.faults()
-                    .raise(
+            host.problems()
+                    .set(
                             FAULT_KEY,
-                            "%s cannot join with a token: %s"
-                                    .formatted(
-                                            settings == null ? "clusters" : "edges",
-                                            failed.getMessage()));
+                            Problem.error(
+                                    "%s cannot join with a token: %s"
+                                            .formatted(
+                                                    settings == null ? "clusters" : "edges",
+                                                    failed.getMessage())));
         }
     }
 

@@ -15,7 +15,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.renewal.CertificateRenewal;
 import io.selvedge.node.renewal.NodeCertificateManager;
 import io.selvedge.node.settings.NodeIdentity;
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.Certificates;
 import java.io.IOException;
@@ -50,7 +50,7 @@ class CertificateRenewerTest {
 
     private final Set<String> unreachable = new HashSet<>();
     private final List<String> delivered = new ArrayList<>();
-    private final ActiveFaults faults = new ActiveFaults();
+    private final ActiveProblems problems = new ActiveProblems();
     private Instant now = Instant.now();
     private CertificateLifetime lifetime = new CertificateLifetime(Duration.ZERO);
     private boolean losesReceipts;
@@ -98,11 +98,11 @@ class CertificateRenewerTest {
 
         now = Instant.now();
         ownCertificate("node1").checkExpiry();
-        assertThat(faults.active().get("certificate"))
+        assertThat(problems.faults().get("certificate"))
                 .contains("expired at", "tunnels are not affected");
         unreachable.clear();
         assertThat(round()).containsExactly("node1");
-        assertThat(faults.active()).isEmpty();
+        assertThat(problems.all()).isEmpty();
 
         lifetime = new CertificateLifetime(Duration.ZERO);
         round();
@@ -211,7 +211,7 @@ class CertificateRenewerTest {
     private NodeCertificateManager ownCertificate(String node) {
         try {
             return new NodeCertificateManager(
-                    temp.resolve(node), authority.signer().key()::equals, faults);
+                    temp.resolve(node), authority.signer().key()::equals, problems);
         } catch (IOException unreadable) {
             throw new UncheckedIOException(unreadable);
         }

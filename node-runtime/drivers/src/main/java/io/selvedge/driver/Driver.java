@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver;
 
+import io.selvedge.model.Problem;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import java.io.IOException;
@@ -34,9 +35,9 @@ public interface Driver<R extends HostResource> {
      * Describes foreign configuration on the host that prevents this driver's resources from
      * working, and how to fix it. Called only when the host matches the plan.
      *
-     * @return a message for the operator, or null if there is no conflict
+     * @return null if there is no conflict
      */
-    default @Nullable String findConflict() throws IOException {
+    default @Nullable Problem findConflict() throws IOException {
         return null;
     }
 

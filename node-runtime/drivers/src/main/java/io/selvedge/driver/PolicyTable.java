@@ -4,6 +4,7 @@ package io.selvedge.driver;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.plan.policy.PolicyChange;
 import io.selvedge.plan.policy.PolicyResource;
 import java.io.IOException;
@@ -42,7 +43,7 @@ public interface PolicyTable extends AutoCloseable {
     boolean isUntouched() throws IOException;
 
     /** Describes a missing kernel feature and its remedy, or returns null if none is missing. */
-    @Nullable String problem();
+    @Nullable Problem problem();
 
     /** Applies a change without reading the current rules. */
     int change(PolicyChange change) throws IOException;

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver;
 
+import io.selvedge.model.Problem;
 import io.selvedge.plan.service.ServiceFrontend;
 import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import java.io.IOException;
@@ -50,7 +51,7 @@ public interface ServiceTable extends AutoCloseable {
      * Describes another Service proxy on the host, such as kube-proxy, and which proxy takes
      * precedence. Returns null if there is no other proxy.
      */
-    @Nullable String conflictingProxy() throws IOException;
+    @Nullable Problem conflictingProxy() throws IOException;
 
     @Override
     void close();

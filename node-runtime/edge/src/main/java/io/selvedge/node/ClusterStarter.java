@@ -119,7 +119,7 @@ final class ClusterStarter implements AutoCloseable {
                 new NodeCertificateManager(
                         settings.enrollment(),
                         key -> currentView().trust().isUnconstrained(key),
-                        statusRegistry.faults());
+                        statusRegistry.problems());
         certificate.checkExpiry();
     }
 
@@ -304,8 +304,7 @@ final class ClusterStarter implements AutoCloseable {
                 identity,
                 this::currentView,
                 statusRegistry::serviceInputs,
-                statusRegistry.faults(),
-                statusRegistry.warnings(),
+                statusRegistry.problems(),
                 this::deliver,
                 this::lastSeen,
                 diagnostics::answer,

@@ -21,6 +21,7 @@ import io.selvedge.driver.nft.service.DnsFallbackTable;
 import io.selvedge.driver.nft.service.DnsNatTable;
 import io.selvedge.membership.EdgeSerializerConfig;
 import io.selvedge.membership.MailboxMonitor;
+import io.selvedge.model.Problem;
 import io.selvedge.node.core.NodeCore;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.diagnostics.FlightRecordWriter;
@@ -167,9 +168,9 @@ public final class Node implements LivenessCheck, AutoCloseable {
         new SysctlBackup(settings.dataDir()).save(settings.cniBridge());
         var reporting = new ReportWiring();
         statusRegistry
-                .faults()
-                .setListener((component, message, cleared) -> {
-                    reporting.fault(component, message, cleared);
+                .problems()
+                .setListener((fault, cleared) -> {
+                    reporting.fault(fault.code(), fault.toString(), cleared);
                     statusRegistry.notifyChange();
                 });
         var ledger = new DriverOperationCounter(reporting::operation);
@@ -203,7 +204,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
                 new PodDnsMonitor(
                         host,
                         pods.probe(),
-                        statusRegistry.faults(),
+                        statusRegistry.problems(),
                         () -> kernel.changes() + kernel.foreignRuleChanges());
         kernel.onTableChange(DnsNatTable.NAME, _ -> podDns.onTableChange());
         var dns =
@@ -278,13 +279,13 @@ public final class Node implements LivenessCheck, AutoCloseable {
             return TcpRelay.open(authority.getPort(), authority);
         } catch (IOException failed) {
             statusRegistry
-                    .faults()
-                    .raise(
+                    .problems()
+                    .set(
                             "join-relay",
-                            ("nodes cannot join through this connector, because it cannot listen"
-                                            + " on TCP port %d (%s); stop the process that uses"
-                                            + " the port, and restart the node agent")
-                                    .formatted(authority.getPort(), failed.getMessage()));
+                            Problem.error(
+                                    "nodes cannot join through this connector, because it cannot listen on TCP port %d (%s)"
+                                            .formatted(authority.getPort(), failed.getMessage()),
+                                    "stop the process that uses the port, and restart the node agent"));
             return null;
         }
     }
@@ -387,13 +388,15 @@ public final class Node implements LivenessCheck, AutoCloseable {
     public void reportHung(Duration timeout) {
         var unresponsive = statusRegistry.heartbeats().overdue(timeout);
         if (unresponsive.isEmpty()) {
-            statusRegistry.faults().clear("threads");
+            statusRegistry.problems().clear("threads");
         } else {
             statusRegistry
-                    .faults()
-                    .raise(
+                    .problems()
+                    .set(
                             "threads",
-                            "no recent heartbeat from the components " + unresponsive.keySet());
+                            Problem.error(
+                                    "no recent heartbeat from the components "
+                                            + unresponsive.keySet()));
         }
     }
 

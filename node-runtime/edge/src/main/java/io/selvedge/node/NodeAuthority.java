@@ -9,7 +9,7 @@ import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.node.status.IntentSourceState;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.record.SignedRecord;
@@ -91,8 +91,7 @@ public interface NodeAuthority extends AutoCloseable {
             NodeIdentity identity,
             Supplier<View> view,
             Supplier<@Nullable ServiceDnsSnapshot> services,
-            ActiveFaults faults,
-            ActiveFaults warnings,
+            ActiveProblems problems,
             RenewalSender renewalSender,
             Supplier<Map<String, Instant>> lastSeen,
             Function<DiagnosticsRequest, String> diagnostics,

@@ -145,8 +145,7 @@ record NodeWiring(
                 new Reconciler(
                         stages,
                         ledger,
-                        statusRegistry.faults(),
-                        statusRegistry.warnings(),
+                        statusRegistry.problems(),
                         statusRegistry.heartbeats(),
                         InstantSource.system()),
                 statusRegistry,
@@ -176,7 +175,7 @@ record NodeWiring(
                         UdpIkeProber::new,
                         reflected ->
                                 new HostNatTraversal(
-                                        settings.stunPort(), reflected, statusRegistry.faults()),
+                                        settings.stunPort(), reflected, statusRegistry.problems()),
                         activity,
                         InstantSource.system()),
                 statusRegistry,
@@ -199,7 +198,7 @@ record NodeWiring(
     public Behavior<HealthActor.Command> health(Consumer<NodeInput> core) {
         var host = new CommandRunner(List.of());
         if (identity.grant().isConnector()) {
-            armAlarm(NftAlarm.UNRELAYED, new RelayDropTracer(host, statusRegistry.faults()));
+            armAlarm(NftAlarm.UNRELAYED, new RelayDropTracer(host, statusRegistry.problems()));
         } else if (identity.grant().isEdge()) {
             activity.monitoredIf(armAlarm(NftAlarm.TRAFFIC, activity::record)::isInstalled);
         }
@@ -256,7 +255,6 @@ record NodeWiring(
                         kernel::changes,
                         portConnections::get,
                         hostPorts,
-                        identity.signer(),
                         identity.grant().isEdge(),
                         settings,
                         statusRegistry));
@@ -320,7 +318,7 @@ record NodeWiring(
     }
 
     private ConfigFaults faults() {
-        return new ConfigFaults(statusRegistry.faults());
+        return new ConfigFaults(statusRegistry.problems());
     }
 
     @Override

@@ -113,7 +113,7 @@ final class ReportWiring {
                                                 "reports",
                                                 rateLimited(
                                                         statusRegistry.floodDetector(), received),
-                                                statusRegistry.faults()),
+                                                statusRegistry.problems()),
                                 sink,
                                 statusRegistry,
                                 core,

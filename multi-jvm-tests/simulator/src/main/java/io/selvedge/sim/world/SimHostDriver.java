@@ -11,7 +11,7 @@ import io.selvedge.node.paths.PodActivity;
 import io.selvedge.node.paths.ProbeRate;
 import io.selvedge.node.reconcile.ReconcileStage;
 import io.selvedge.node.reconcile.Reconciler;
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.FlightRecorder;
 import io.selvedge.node.status.Heartbeats;
@@ -67,8 +67,7 @@ final class SimHostDriver {
                 new Reconciler(
                         stages,
                         ledger,
-                        new ActiveFaults(),
-                        new ActiveFaults(),
+                        new ActiveProblems(),
                         new Heartbeats(node.clock()::monotonicMillis),
                         node.clock());
         var connectorProbeRate = new ProbeRate(node.clock()::monotonicMillis);

@@ -7,6 +7,7 @@ import io.selvedge.driver.Driver;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.plan.Conflist;
 import io.selvedge.plan.HostResourceDiff;
 import java.io.IOException;
@@ -113,7 +114,7 @@ public final class CniDriver implements Driver<Conflist> {
     }
 
     @Override
-    public @Nullable String findConflict() throws IOException {
+    public @Nullable Problem findConflict() throws IOException {
         if (!Files.exists(file)) {
             return null;
         }
@@ -124,12 +125,14 @@ public final class CniDriver implements Driver<Conflist> {
                 : stalePods(current.get());
     }
 
-    private @Nullable String overridingConfig() throws IOException {
+    private @Nullable Problem overridingConfig() throws IOException {
         var first = overridingFile(directory);
         return first == null || MultusConfig.find(directory) != null
                 ? null
-                : "pods are attached using the CNI configuration %s because it sorts before %s; remove the first of these files and restart the affected pods, or if it belongs to Multus, make Selvedge its default network"
-                        .formatted(first, FILE);
+                : Problem.error(
+                        "pods are attached using the CNI configuration %s because it sorts before %s"
+                                .formatted(first, FILE),
+                        "remove the first of these files and restart the affected pods, or if it belongs to Multus, make Selvedge its default network");
     }
 
     /** Returns the names of the programs that a runtime must find in order to start a pod. */
@@ -168,7 +171,7 @@ public final class CniDriver implements Driver<Conflist> {
      * Describes pods whose addresses are outside the node's current pod CIDRs, or returns null.
      * Running pods retain their addresses when the node's CIDRs change.
      */
-    private @Nullable String stalePods(Conflist current) throws IOException {
+    private @Nullable Problem stalePods(Conflist current) throws IOException {
         var leases = scripts.ipamDir().resolve(current.name());
         if (!Files.isDirectory(leases)) {
             return null;
@@ -183,14 +186,15 @@ public final class CniDriver implements Driver<Conflist> {
                             .toList();
             return stalePods.isEmpty()
                     ? null
-                    : ("%d pods have addresses from a previous pod CIDR of this node"
-                                    + " and have no connectivity; restart them (%s)")
-                            .formatted(
-                                    stalePods.size(),
-                                    stalePods.stream()
-                                            .limit(MAX_LISTED_PODS)
-                                            .map(IpAddress::toString)
-                                            .collect(Collectors.joining(", ")));
+                    : Problem.error(
+                            "%d pods have addresses from a previous pod CIDR of this node and have no connectivity"
+                                    .formatted(stalePods.size()),
+                            "restart them (%s)"
+                                    .formatted(
+                                            stalePods.stream()
+                                                    .limit(MAX_LISTED_PODS)
+                                                    .map(IpAddress::toString)
+                                                    .collect(Collectors.joining(", "))));
         }
     }
 

@@ -8,6 +8,7 @@ import io.selvedge.driver.netlink.NetlinkMessage;
 import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.driver.nft.NftCommand;
 import io.selvedge.driver.pods.CniResultCache;
+import io.selvedge.model.Problem;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.service.RunningPod;
 import java.io.IOException;
@@ -144,7 +145,7 @@ public final class HostPortRestorer {
      * Restores missing rules. Returns a description of the pods whose hostPorts are still lost,
      * with the fix, or null if there are none. Starts no process if no pod has a hostPort.
      */
-    public @Nullable String restore() throws IOException {
+    public @Nullable Problem restore() throws IOException {
         removeRulesOfStoppedPods();
         if (findLost().isEmpty()) {
             return null;
@@ -166,15 +167,14 @@ public final class HostPortRestorer {
         removeRulesOfStoppedPods();
         return failed.isEmpty()
                 ? null
-                : ("the hostPorts of %d pods are unreachable, because the rules of the portmap"
-                                + " plugin were deleted and cannot be restored (%s); delete these"
-                                + " pods so that they are recreated: %s")
-                        .formatted(
-                                failed.size(),
-                                reason,
-                                failed.stream()
-                                        .limit(MAX_LISTED_PODS)
-                                        .collect(Collectors.joining(", ")));
+                : Problem.error(
+                        "the hostPorts of %d pods are unreachable, because the rules of the portmap plugin were deleted and cannot be restored (%s)"
+                                .formatted(failed.size(), reason),
+                        "delete these pods so that they are recreated: %s"
+                                .formatted(
+                                        failed.stream()
+                                                .limit(MAX_LISTED_PODS)
+                                                .collect(Collectors.joining(", "))));
     }
 
     /**
@@ -253,10 +253,12 @@ public final class HostPortRestorer {
     }
 
     /** Returns a warning if the host lacks the programs that portmap runs, or else null. */
-    public @Nullable String missingPrograms() {
+    public @Nullable Problem missingPrograms() {
         return hostHas("iptables") || hostHas(NftCommand.PROGRAM)
                 ? null
-                : "pods with a hostPort cannot start, because the host has neither nft nor iptables; install the package nftables";
+                : Problem.warning(
+                        "pods with a hostPort cannot start, because the host has neither nft nor iptables",
+                        "install the package nftables");
     }
 
     private String listTable(boolean v6, String table) throws IOException {

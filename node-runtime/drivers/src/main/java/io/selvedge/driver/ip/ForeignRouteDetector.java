@@ -7,6 +7,7 @@ import static io.selvedge.driver.ip.IpJsonParser.number;
 import static io.selvedge.driver.ip.IpJsonParser.text;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Problem;
 import io.selvedge.plan.IpResource.PodBridge;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +27,7 @@ final class ForeignRouteDetector {
      *
      * @param routes the routes of the main table
      */
-    static @Nullable String firstConflict(
+    static @Nullable Problem firstConflict(
             PodBridge pods,
             List<Map<String, Object>> rules,
             List<Map<String, Object>> routes,
@@ -50,10 +51,10 @@ final class ForeignRouteDetector {
                                 matchesSubset(rule, "dst", clusters, v6)
                                         || matchesSubset(rule, "src", podCidrs, v6))
                         .map(rule ->
-                                ("a foreign routing rule takes precedence over"
-                                                + " Selvedge's rules for some pods; inspect it with"
-                                                + " '%s rule show priority %d'")
-                                        .formatted(ip, number(rule, "priority")));
+                                Problem.error(
+                                        "a foreign routing rule takes precedence over Selvedge's rules for some pods",
+                                        "inspect it with '%s rule show priority %d'"
+                                                .formatted(ip, number(rule, "priority"))));
         var byRoute =
                 routes.stream()
                         .filter(route ->
@@ -62,9 +63,10 @@ final class ForeignRouteDetector {
                                         && matchesSubset(route, "dst", podCidrs, v6))
                         .filter(route -> !gateways.contains(cidr(text(route, "dst"), null, v6)))
                         .map(route ->
-                                ("a foreign route diverts packets for this node's"
-                                                + " pods; remove it with '%s route del %s'")
-                                        .formatted(ip, text(route, "dst")));
+                                Problem.error(
+                                        "a foreign route diverts packets for this node's pods",
+                                        "remove it with '%s route del %s'"
+                                                .formatted(ip, text(route, "dst"))));
         return Stream.concat(byRule, byRoute).findFirst().orElse(null);
     }
 

@@ -6,6 +6,7 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.KernelReadCache;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Problem;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpResource;
@@ -62,7 +63,7 @@ public final class IpDriver implements Driver<IpResource> {
 
     private List<Map<String, Object>> observedLinks = List.of();
     private final KernelReadCache<HostListing> listings;
-    private final KernelReadCache<Optional<String>> foreignRoutes;
+    private final KernelReadCache<Optional<Problem>> foreignRoutes;
 
     /**
      * The state that the kernel announces when it changes, unlike sysctls and the state of other
@@ -346,9 +347,9 @@ public final class IpDriver implements Driver<IpResource> {
      * A failure to set up the overlay between clusters is reported in the same way.
      */
     @Override
-    public @Nullable String findConflict() throws IOException {
+    public @Nullable Problem findConflict() throws IOException {
         if (overlayFault != null) {
-            return overlayFault;
+            return Problem.error(overlayFault);
         }
         for (var pods : bridges) {
             var misattached = new VethReattacher(commands).describeMisattached(pods, observedLinks);
@@ -359,14 +360,16 @@ public final class IpDriver implements Driver<IpResource> {
         return foreignRoutes.get(() -> Optional.ofNullable(findForeignRoute())).orElse(null);
     }
 
-    private @Nullable String findForeignRoute() throws IOException {
+    private @Nullable Problem findForeignRoute() throws IOException {
         var overriding = new ArrayList<>(overridingRoutes("-4"));
         if (IpJsonParser.isIpv6Supported()) {
             overriding.addAll(overridingRoutes("-6"));
         }
         if (!overriding.isEmpty()) {
-            return "a foreign route diverts pod traffic; remove it with 'ip route del %s table %d'"
-                    .formatted(overriding.getFirst(), HostNetworkSettings.PATH_TABLE);
+            return Problem.error(
+                    "a foreign route diverts pod traffic",
+                    "remove it with 'ip route del %s table %d'"
+                            .formatted(overriding.getFirst(), HostNetworkSettings.PATH_TABLE));
         }
         for (var pods : bridges) {
             for (boolean v6 : pods.podCidrs().stream().map(Cidr::isV6).distinct().toList()) {

@@ -3,6 +3,7 @@
 package io.selvedge.driver.ip;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.model.Problem;
 import io.selvedge.plan.IpResource.PodBridge;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -33,17 +34,18 @@ record VethReattacher(CommandRunner commands) {
      * Describes pods whose veth is attached to a different bridge, or returns null if there are
      * none. Selvedge reports such a change but does not undo it.
      */
-    @Nullable String describeMisattached(PodBridge bridge, List<Map<String, Object>> links)
+    @Nullable Problem describeMisattached(PodBridge bridge, List<Map<String, Object>> links)
             throws IOException {
         var veths =
                 managedVeths(bridge, IpJsonParser.vethsOnOtherBridges(bridge.name(), links))
                         .keySet();
         return veths.isEmpty()
                 ? null
-                : ("%d pods are attached to a bridge other than %s and have no"
-                                + " connectivity; restart them, or detach each veth, for example with"
-                                + " 'ip link set %s nomaster'")
-                        .formatted(veths.size(), bridge.name(), veths.iterator().next());
+                : Problem.error(
+                        "%d pods are attached to a bridge other than %s and have no connectivity"
+                                .formatted(veths.size(), bridge.name()),
+                        "restart them, or detach each veth, for example with 'ip link set %s nomaster'"
+                                .formatted(veths.iterator().next()));
     }
 
     private Map<String, String> managedVeths(PodBridge bridge, List<IpJsonParser.Veth> candidates)

@@ -3,6 +3,7 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IkeWorkerDaemon;
 import java.io.IOException;
@@ -154,13 +155,13 @@ public final class NftPacketTracer {
          * the top of the dropping chain. The command uses no sets, because iptables(8) cannot read
          * a chain that contains a set.
          */
-        public String allowCommand(String one, String other) {
+        public String allowCommand(Cidr one, Cidr other) {
             return "nft '%s; %s'".formatted(accept(one, other), accept(other, one));
         }
 
-        private String accept(String from, String to) {
+        private String accept(Cidr from, Cidr to) {
             return "insert rule %1$s %2$s %3$s saddr %4$s %3$s daddr %5$s accept"
-                    .formatted(table, chain, from.contains(":") ? "ip6" : "ip", from, to);
+                    .formatted(table, chain, from.isV6() ? "ip6" : "ip", from, to);
         }
     }
 

@@ -69,6 +69,7 @@ class CniDriverTest extends CniContract {
         assertThat(driver.findConflict()).isNull();
         Files.writeString(file().resolveSibling("05-flannel.conflist"), "{}");
         assertThat(driver.findConflict())
+                .asString()
                 .contains("05-flannel.conflist", "remove the first of these files");
     }
 
@@ -89,7 +90,9 @@ class CniDriverTest extends CniContract {
 
         Files.writeString(leases.resolve("10.9.9.7"), "def\r\neth0");
         Files.writeString(leases.resolve("fd99::7"), "def\r\neth0");
-        assertThat(driver.findConflict()).contains("2 pods", "10.9.9.7, fd99:", "restart them");
+        assertThat(driver.findConflict())
+                .asString()
+                .contains("2 pods", "10.9.9.7, fd99:", "restart them");
     }
 
     @Test
@@ -106,7 +109,7 @@ class CniDriverTest extends CniContract {
                 Files.createDirectories(directory.resolve(conflist.name())).resolve("10.244.1.2"),
                 "abc\r\neth0");
 
-        assertThat(driver.findConflict()).contains("10.244.1.2");
+        assertThat(driver.findConflict()).asString().contains("10.244.1.2");
     }
 
     @Test

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.driver.netlink.NetlinkMessage;
 import io.selvedge.driver.testing.NetworkNamespace;
+import io.selvedge.model.Problem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -146,7 +147,7 @@ class HostPortRestorerNetnsIT {
         var restorer = restorer(MAPPINGS);
         assertThat(restorer.missingPrograms()).isNull();
         Files.delete(directory.resolve("sbin/iptables"));
-        assertThat(restorer.missingPrograms()).contains("install the package nftables");
+        assertThat(restorer.missingPrograms()).asString().contains("install the package nftables");
         Files.createSymbolicLink(directory.resolve("sbin/nft"), Path.of("/only/on/the/host"));
         assertThat(restorer.missingPrograms()).isNull();
     }
@@ -194,7 +195,8 @@ class HostPortRestorerNetnsIT {
         return node.inside(
                         () -> {
                             try {
-                                return Optional.ofNullable(restorer.restore());
+                                return Optional.ofNullable(restorer.restore())
+                                        .map(Problem::toString);
                             } catch (IOException failed) {
                                 throw new UncheckedIOException(failed);
                             }

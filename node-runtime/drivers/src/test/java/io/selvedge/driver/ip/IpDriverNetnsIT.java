@@ -146,7 +146,9 @@ class IpDriverNetnsIT extends IpContract {
 
             var driver = openDriver();
             var _ = driver.observe();
-            assertThat(driver.findConflict()).contains("a bridge other than cni0", "veth1");
+            assertThat(driver.findConflict())
+                    .asString()
+                    .contains("a bridge other than cni0", "veth1");
             assertThat(node.exec("ip link show veth1")).contains("master docker0");
         }
     }
@@ -225,7 +227,7 @@ class IpDriverNetnsIT extends IpContract {
         driver.observe();
         assertThat(driver.findConflict()).isNull();
         node.exec(command);
-        assertThat(driver.findConflict()).contains(expectedHint);
+        assertThat(driver.findConflict()).asString().contains(expectedHint);
     }
 
     /** Adds the VPN's rules as wg-quick(8) does, each in front of all existing rules. */
@@ -318,9 +320,13 @@ class IpDriverNetnsIT extends IpContract {
                 .as("a route to a destination outside the pod CIDRs")
                 .isNull();
         node.exec("ip route add 10.244.2.128/25 dev selvedge0 table 219");
-        assertThat(openDriver().findConflict()).contains("10.244.2.128/25 dev selvedge0");
+        assertThat(openDriver().findConflict())
+                .asString()
+                .contains("10.244.2.128/25 dev selvedge0");
         node.exec("ip route add blackhole 10.244.2.0/25 table 219");
-        assertThat(openDriver().findConflict()).contains("'ip route del 10.244.2.0/25 table 219'");
+        assertThat(openDriver().findConflict())
+                .asString()
+                .contains("'ip route del 10.244.2.0/25 table 219'");
     }
 
     /**
@@ -334,7 +340,7 @@ class IpDriverNetnsIT extends IpContract {
         node.exec("ip route add fd44:2::/64 dev selvedge0 table 219 metric 2000");
         assertThat(openDriver().findConflict()).isNull();
         node.exec("ip route add fd44:2::/64 dev selvedge0 table 219 metric 100");
-        assertThat(openDriver().findConflict()).contains("/64 dev selvedge0 table 219");
+        assertThat(openDriver().findConflict()).asString().contains("/64 dev selvedge0 table 219");
     }
 
     @Test

@@ -146,7 +146,7 @@ class KernelMonitorNetnsIT {
                 node.exec("ip route add 10.244.0.0/16 dev lo table 219 proto 83");
                 assertThat(ip.findConflict()).isNull();
                 node.exec("ip route add 10.244.2.0/24 dev lo table 219");
-                assertThat(ip.findConflict()).contains("10.244.2.0/24");
+                assertThat(ip.findConflict()).asString().contains("10.244.2.0/24");
                 assertThat(nft.observe()).isNotEmpty();
                 node.exec("nft flush ruleset");
                 assertThat(nft.observe()).isEmpty();

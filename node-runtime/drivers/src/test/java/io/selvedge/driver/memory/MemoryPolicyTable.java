@@ -5,6 +5,7 @@ package io.selvedge.driver.memory;
 import io.selvedge.driver.PolicyTable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.plan.policy.PolicyChange;
 import io.selvedge.plan.policy.PolicyResource;
@@ -135,7 +136,7 @@ public final class MemoryPolicyTable implements PolicyTable {
     }
 
     @Override
-    public @Nullable String problem() {
+    public @Nullable Problem problem() {
         return null;
     }
 

@@ -3,6 +3,7 @@
 package io.selvedge.driver.memory;
 
 import io.selvedge.driver.ServiceTable;
+import io.selvedge.model.Problem;
 import io.selvedge.plan.service.ServiceFrontend;
 import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import java.io.IOException;
@@ -106,7 +107,7 @@ public final class MemoryServiceTable implements ServiceTable {
     }
 
     @Override
-    public @Nullable String conflictingProxy() {
+    public @Nullable Problem conflictingProxy() {
         return null;
     }
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
 import io.selvedge.driver.nft.NftPacketTracer.FlowResult;
 import io.selvedge.driver.testing.NetworkNamespace;
+import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.util.List;
@@ -73,7 +74,7 @@ class NftPacketTracerNetnsIT {
     void suggestedCommandsWork() throws IOException {
         node.exec("iptables -A INPUT -p icmp -j DROP");
         var drop = Objects.requireNonNull(tracePings().dropped());
-        runInShell(drop.allowCommand("192.0.2.2/32", "192.0.2.1/32"));
+        runInShell(drop.allowCommand(Cidr.parse("192.0.2.2/32"), Cidr.parse("192.0.2.1/32")));
         var trail = tracePings();
         assertThat(trail.left()).as(drop.toString()).isTrue();
         assertThat(node.exec("iptables -S INPUT"))

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.nft.NftPacketTracer.Drop;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
+import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -52,7 +53,7 @@ class NftPacketTracerTest {
     void suggestsCommandThatAllowsDroppedPackets() {
         assertThat(
                         new Drop("ip6 filter", "FORWARD", "its policy")
-                                .allowCommand("fd00:1::/64", "fd00:2::/64"))
+                                .allowCommand(Cidr.parse("fd00:1::/64"), Cidr.parse("fd00:2::/64")))
                 .isEqualTo(
                         "nft 'insert rule ip6 filter FORWARD ip6 saddr fd00:1::/64 ip6 daddr fd00:2::/64 accept;"
                                 + " insert rule ip6 filter FORWARD ip6 saddr fd00:2::/64 ip6 daddr fd00:1::/64 accept'");

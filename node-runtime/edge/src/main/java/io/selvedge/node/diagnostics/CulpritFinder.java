@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.node.health.FaultNotices;
 import io.selvedge.node.health.RelayDropTracer;
 import io.selvedge.node.status.OwnHealth;
 import java.util.Collection;
@@ -79,7 +78,7 @@ final class CulpritFinder {
     NodeCheckResult.Verdict verdict(NodeCheckResult result) {
         var own = result.own();
         if (result.problem() != null) {
-            return reportedByConnector(result.node()).orElse(own);
+            return own;
         }
         if (own.is(OwnHealth.Reason.ISOLATED) && hasFailedConnector(result)) {
             return NodeCheckResult.Verdict.HEALTHY;
@@ -100,18 +99,6 @@ final class CulpritFinder {
                 "tunnels",
                 "pod traffic fails on %d of its tunnels; run 'selvedge why-not %s %s'"
                         .formatted(peers.size(), result.node(), first));
-    }
-
-    /**
-     * Returns the replication fault that a node has sent to a connector. Such a fault can block the
-     * node's own reply.
-     */
-    private Optional<NodeCheckResult.Verdict> reportedByConnector(String node) {
-        return respondingConnectors()
-                .flatMap(connector -> connector.warnings().stream())
-                .flatMap(warning -> FaultNotices.replicationFault(warning, node).stream())
-                .findFirst()
-                .map(NodeCheckResult.Verdict::ofFault);
     }
 
     /**

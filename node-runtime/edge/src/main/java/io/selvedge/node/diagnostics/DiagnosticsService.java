@@ -314,7 +314,7 @@ public final class DiagnosticsService {
     private ViewAndPlan state() {
         var state = statusRegistry.viewAndPlan();
         if (state == null || state.view().grant(state.plan().self()) == null) {
-            var grantFault = statusRegistry.faults().active().get(StatusRegistry.GRANT_FAULT);
+            var grantFault = statusRegistry.problems().faults().get(StatusRegistry.GRANT_FAULT);
             throw new QueryException(
                     503,
                     grantFault == null

@@ -228,10 +228,9 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
         if (resolution.origin() != DnsResponseSource.ZONE && resolution.upstreams().isEmpty()) {
             notes.add("no upstream DNS server is configured: check selvedge.node.dns.resolv-conf");
         }
-        Stream.of(statusRegistry.faults(), statusRegistry.warnings())
-                .map(entry -> entry.active().get(DnsController.COMPONENT))
-                .filter(Objects::nonNull)
-                .forEach(notes::add);
+        Stream.of(DnsController.COMPONENT, DnsController.UPSTREAM_WARNING)
+                .flatMap(code -> Stream.ofNullable(statusRegistry.problems().get(code)))
+                .forEach(problem -> notes.add(problem.toString()));
         return notes;
     }
 

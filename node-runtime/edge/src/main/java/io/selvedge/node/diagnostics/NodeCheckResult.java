@@ -146,27 +146,19 @@ record NodeCheckResult(
         var errors = new ArrayList<String>();
         var warnings = new ArrayList<String>();
         statusRegistry
-                .faults()
-                .active()
-                .forEach((part, message) -> errors.add(part + ": " + message));
-        statusRegistry
-                .warnings()
-                .active()
-                .forEach((part, message) -> warnings.add(part + ": " + message));
-        var faults = List.copyOf(errors);
+                .problems()
+                .all()
+                .forEach(each ->
+                        (each.isError() ? errors : warnings).add(each.code() + ": " + each));
         var health = statusRegistry.tunnels().health();
         health.forEach((peer, known) -> {
             var fault = known.fault();
             if (known.health() != PathHealth.HEALTHY) {
-                var error = "tunnel to %s: %s".formatted(peer, describe(known));
-                for (var listed : faults) {
-                    error = error.replace(listed, listed.split(":", 2)[0] + " has a fault");
-                }
-                errors.add(error);
+                errors.add("tunnel to %s: %s".formatted(peer, describe(known)));
             } else if (fault != null && fault.step() == Step.RELAYED) {
                 warnings.add(
                         "traffic to %s falls back to the relay through a connector: %s"
-                                .formatted(peer, fault.message()));
+                                .formatted(peer, fault.text()));
             }
         });
         warnings.addAll(RemoteClusterReport.warnings(statusRegistry, state));
@@ -231,7 +223,12 @@ record NodeCheckResult(
                                 ? "; the cause is still being diagnosed"
                                 : "")
                 : "%s at the %s step: %s"
-                        .formatted(lower(known.health()), lower(fault.step()), fault.message());
+                        .formatted(
+                                lower(known.health()),
+                                lower(fault.step()),
+                                fault.problem().code().isEmpty()
+                                        ? fault.text()
+                                        : fault.problem().code() + " has a fault");
     }
 
     /** Parses the check result that another node reported. */

@@ -409,7 +409,7 @@ record NodePairDiagnostics(
                         state.plan(),
                         statusRegistry.paths().peers(),
                         statusRegistry.tunnels().health(),
-                        statusRegistry.faults().active(),
+                        statusRegistry.problems().faults(),
                         MonotonicClock.nowMillis());
         var remote =
                 state.view().grant(state.plan().self()) == null

@@ -140,7 +140,7 @@ public final class NodeStatusBuilder {
         document.put("rejections", refusals);
         document.put("drops", drops());
         document.put("outbox", outbox());
-        document.put("faults", statusRegistry.faults().active());
+        document.put("faults", statusRegistry.problems().faults());
         document.put("inSync", fabric.inSync());
         document.put("health", lower(statusRegistry.health()));
         return document;
@@ -229,7 +229,7 @@ public final class NodeStatusBuilder {
                 "fault",
                 fault == null
                         ? null
-                        : Map.of("step", lower(fault.step()), "message", fault.message()));
+                        : Map.of("step", lower(fault.step()), "message", fault.text()));
     }
 
     private Map<String, @Nullable Object> tunnel(PeerPath path) {

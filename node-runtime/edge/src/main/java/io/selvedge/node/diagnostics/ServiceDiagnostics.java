@@ -6,6 +6,7 @@ import static io.selvedge.model.EnumNames.kebab;
 
 import io.selvedge.model.DidYouMean;
 import io.selvedge.model.PeerLatencies;
+import io.selvedge.model.Problem;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.node.services.ServiceController;
 import io.selvedge.node.status.DnsServerState;
@@ -118,10 +119,9 @@ final class ServiceDiagnostics {
                         ? null
                         : new ServiceFrontendPlanner(serving.services(), locality).planner(service);
         var notes = new ArrayList<String>();
-        for (var source : List.of(statusRegistry.faults(), statusRegistry.warnings())) {
-            notes.addAll(
-                    Stream.ofNullable(source.active().get(ServiceController.COMPONENT)).toList());
-        }
+        Stream.of(ServiceController.COMPONENT, ServiceController.PROXY_WARNING)
+                .flatMap(code -> Stream.ofNullable(statusRegistry.problems().get(code)))
+                .forEach(problem -> notes.add(problem.toString()));
         var ports = new ArrayList<Map<String, Object>>();
         var inputs = serving.inputs();
         var imported =
@@ -139,10 +139,7 @@ final class ServiceDiagnostics {
             var diagnostics =
                     new ServiceDiagnostics(
                             view,
-                            statusRegistry
-                                    .warnings()
-                                    .active()
-                                    .containsKey(ServiceController.COMPONENT));
+                            statusRegistry.problems().get(ServiceController.PROXY_WARNING) != null);
             var all = planner.selections().stream().filter(ServiceDiagnostics::isShown).toList();
             var shown = all.size() <= PORTS_MAX ? all : representatives(all);
             shown.forEach(each -> ports.add(diagnostics.port(each)));
@@ -279,7 +276,7 @@ final class ServiceDiagnostics {
                             .formatted(health.port(), health.localEndpoints()));
         }
         notes.addAll(exposure.notes());
-        planner.warnings().stream().limit(NOTES_MAX).forEach(notes::add);
+        planner.warnings().stream().limit(NOTES_MAX).map(Problem::toString).forEach(notes::add);
         planner.spec().ports().stream()
                 .filter(planner::isUnmatched)
                 .limit(NOTES_MAX)

@@ -10,8 +10,8 @@ import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Problem;
 import io.selvedge.node.settings.DnsSettings;
-import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.Plan;
@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
 public final class DnsController implements AutoCloseable {
     /** The component name under which DNS faults are reported. */
     public static final String COMPONENT = "dns";
+
+    public static final String UPSTREAM_WARNING = "dns-upstream";
 
     private static final String STUB_DOMAINS_WARNING = "dns-stub-domains";
 
@@ -108,15 +110,16 @@ public final class DnsController implements AutoCloseable {
                         .filter(zone -> DomainName.parse(zone).isIn(domain))
                         .toList();
         if (ignored.isEmpty()) {
-            statusRegistry.warnings().clear(STUB_DOMAINS_WARNING);
+            statusRegistry.problems().clear(STUB_DOMAINS_WARNING);
         } else {
             statusRegistry
-                    .warnings()
-                    .raise(
+                    .problems()
+                    .set(
                             STUB_DOMAINS_WARNING,
-                            ("the stub domains %s are ignored because they are in the cluster domain"
-                                            + " %s: remove them from the Fabric's dns.stubDomains")
-                                    .formatted(ignored, domain));
+                            Problem.warning(
+                                    "the stub domains %s are ignored because they are in the cluster domain %s"
+                                            .formatted(ignored, domain),
+                                    "remove them from the Fabric's dns.stubDomains"));
         }
     }
 
@@ -140,7 +143,9 @@ public final class DnsController implements AutoCloseable {
     }
 
     private synchronized void onStartFailure(RuntimeException failed) {
-        statusRegistry.faults().raise(COMPONENT, "failed to start the DNS server: " + failed);
+        statusRegistry
+                .problems()
+                .set(COMPONENT, Problem.error("failed to start the DNS server: " + failed));
         facts = null;
         starting = false;
     }
@@ -186,60 +191,62 @@ public final class DnsController implements AutoCloseable {
                         settings.server().resolve().zones().domain(),
                         condition,
                         monitor::check));
-        updateFault(
-                statusRegistry.faults(),
-                condition.bindErrors().entrySet().stream()
-                        .map(listener ->
-                                ("the DNS server cannot listen on %s (%s): free that"
-                                                + " port, or set selvedge.node.dns.%s")
-                                        .formatted(
-                                                ResolvConfReader.text(listener.getKey().address()),
-                                                listener.getValue(),
-                                                listener.getKey().external()
-                                                        ? "global"
-                                                        : "enabled = off")));
+        statusRegistry
+                .problems()
+                .set(
+                        COMPONENT,
+                        Problem.join(
+                                condition.bindErrors().entrySet().stream()
+                                        .map(listener ->
+                                                Problem.error(
+                                                        "the DNS server cannot listen on %s (%s)"
+                                                                .formatted(
+                                                                        ResolvConfReader.text(
+                                                                                listener.getKey()
+                                                                                        .address()),
+                                                                        listener.getValue()),
+                                                        "free that port, or set selvedge.node.dns.%s"
+                                                                .formatted(
+                                                                        listener.getKey().external()
+                                                                                ? "global"
+                                                                                : "enabled = off")))
+                                        .sorted()
+                                        .toList()));
         var loops =
                 condition.upstreams().entrySet().stream()
                         .filter(each -> each.getValue() == UpstreamServers.State.LOOPS)
                         .map(each ->
-                                ("the upstream DNS server %s forwards queries back"
-                                                + " to this node: configure a different upstream in"
-                                                + " selvedge.node.dns.forwards")
-                                        .formatted(ResolvConfReader.text(each.getKey())));
+                                Problem.warning(
+                                        "the upstream DNS server %s forwards queries back to this node"
+                                                .formatted(ResolvConfReader.text(each.getKey())),
+                                        "configure a different upstream in selvedge.node.dns.forwards"));
         var outages = condition.failingZones().entrySet().stream().map(DnsController::outage);
-        updateFault(statusRegistry.warnings(), Stream.concat(loops, outages));
+        statusRegistry
+                .problems()
+                .set(
+                        UPSTREAM_WARNING,
+                        Problem.join(Stream.concat(loops, outages).sorted().toList()));
     }
 
-    private static String outage(Map.Entry<DomainName, List<InetSocketAddress>> zone) {
+    private static Problem outage(Map.Entry<DomainName, List<InetSocketAddress>> zone) {
         if (zone.getValue().isEmpty()) {
-            return "pods cannot resolve external names, because there is no upstream DNS server:"
-                    + " add a nameserver to the host's resolv.conf, or set the Fabric's"
-                    + " dns.upstreamServers";
+            return Problem.warning(
+                    "pods cannot resolve external names, because there is no upstream DNS server",
+                    "add a nameserver to the host's resolv.conf, or set the Fabric's dns.upstreamServers");
         }
         boolean root = zone.getKey().equals(DomainName.ROOT);
-        return ("pods cannot resolve %s unless they are cached, because no upstream DNS server"
-                        + " answers (%s): check these servers and the path to them, or change %s")
-                .formatted(
-                        root ? "external names" : "names in " + zone.getKey(),
-                        zone.getValue().stream()
-                                .map(ResolvConfReader::text)
-                                .collect(Collectors.joining(", ")),
-                        root
-                                ? "the host's resolv.conf or the Fabric's dns.upstreamServers"
-                                : "the stub domain");
-    }
-
-    private static void updateFault(ActiveFaults to, Stream<String> messages) {
-        updateFault(to, COMPONENT, messages);
-    }
-
-    static void updateFault(ActiveFaults to, String component, Stream<String> messages) {
-        var all = messages.sorted().collect(Collectors.joining("; "));
-        if (all.isEmpty()) {
-            to.clear(component);
-        } else {
-            to.raise(component, all);
-        }
+        return Problem.warning(
+                "pods cannot resolve %s unless they are cached, because no upstream DNS server answers (%s)"
+                        .formatted(
+                                root ? "external names" : "names in " + zone.getKey(),
+                                zone.getValue().stream()
+                                        .map(ResolvConfReader::text)
+                                        .collect(Collectors.joining(", "))),
+                "check these servers and the path to them, or change %s"
+                        .formatted(
+                                root
+                                        ? "the host's resolv.conf or the Fabric's dns.upstreamServers"
+                                        : "the stub domain"));
     }
 
     @Override

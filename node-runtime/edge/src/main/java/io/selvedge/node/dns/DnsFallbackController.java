@@ -6,6 +6,7 @@ import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.server.DnsServer.ListenEndpoint;
 import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.driver.nft.service.DnsFallbackTable;
+import io.selvedge.model.Problem;
 import io.selvedge.node.settings.DnsSettings;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.service.DnsFallbackPlan;
@@ -117,14 +118,15 @@ public final class DnsFallbackController implements AutoCloseable {
 
     private void reportGap(Duration gap) {
         long seconds = Math.max(1, Math.ceilDiv(gap.toMillis(), 1_000));
-        var message =
-                ("the previous node agent did not stop cleanly, and this node did not serve DNS for"
-                                + " up to %d s, until %s; see the previous agent's log for the cause")
-                        .formatted(seconds, Instant.now().truncatedTo(ChronoUnit.SECONDS));
+        var warning =
+                Problem.warning(
+                        "the previous node agent did not stop cleanly, and this node did not serve DNS for up to %d s, until %s"
+                                .formatted(seconds, Instant.now().truncatedTo(ChronoUnit.SECONDS)),
+                        "see the previous agent's log for the cause");
         statusRegistry.setDnsGapSeconds(seconds);
-        statusRegistry.warnings().raise(GAP_WARNING, message);
-        audit.accept(message);
-        runAfter(GAP_WARNING_DURATION, () -> statusRegistry.warnings().clear(GAP_WARNING));
+        statusRegistry.problems().set(GAP_WARNING, warning);
+        audit.accept(warning.toString());
+        runAfter(GAP_WARNING_DURATION, () -> statusRegistry.problems().clear(GAP_WARNING));
     }
 
     /** Updates the rules and the server for other nodes. */
@@ -167,16 +169,16 @@ public final class DnsFallbackController implements AutoCloseable {
             if (table.apply(plan)) {
                 LOG.debug("DNS fallback rules applied: {}", plan);
             }
-            statusRegistry.warnings().clear(RULES_WARNING);
+            statusRegistry.problems().clear(RULES_WARNING);
         } catch (IOException failed) {
             statusRegistry
-                    .warnings()
-                    .raise(
+                    .problems()
+                    .set(
                             RULES_WARNING,
-                            ("failed to install the rules that redirect DNS queries while the agent"
-                                            + " restarts (%s): use a kernel with nft_socket and"
-                                            + " conntrack zones, or set selvedge.node.dns.fallback = off")
-                                    .formatted(failed.getMessage()));
+                            Problem.warning(
+                                    "failed to install the rules that redirect DNS queries while the agent restarts (%s)"
+                                            .formatted(failed.getMessage()),
+                                    "use a kernel with nft_socket and conntrack zones, or set selvedge.node.dns.fallback = off"));
             checkAfter(RETRY_DELAY);
         }
         if (!plan.listeners().isEmpty()) {
@@ -195,8 +197,10 @@ public final class DnsFallbackController implements AutoCloseable {
             }
         } catch (RuntimeException failed) {
             statusRegistry
-                    .warnings()
-                    .raise(SERVER_WARNING, "failed to start the DNS fallback server: " + failed);
+                    .problems()
+                    .set(
+                            SERVER_WARNING,
+                            Problem.warning("failed to start the DNS fallback server: " + failed));
             checkAfter(RETRY_DELAY);
         }
     }
@@ -227,16 +231,23 @@ public final class DnsFallbackController implements AutoCloseable {
     }
 
     private void onCondition(DnsServer watched, DnsServer.Status condition) {
-        DnsController.updateFault(
-                statusRegistry.warnings(),
-                SERVER_WARNING,
-                condition.bindErrors().entrySet().stream()
-                        .map(each ->
-                                ("cannot listen on %s (%s), so other nodes get no DNS answers while"
-                                                + " their agents restart: free that port")
-                                        .formatted(
-                                                ResolvConfReader.text(each.getKey().address()),
-                                                each.getValue())));
+        statusRegistry
+                .problems()
+                .set(
+                        SERVER_WARNING,
+                        Problem.join(
+                                condition.bindErrors().entrySet().stream()
+                                        .map(each ->
+                                                Problem.warning(
+                                                        "cannot listen on %s (%s), so other nodes get no DNS answers while their agents restart"
+                                                                .formatted(
+                                                                        ResolvConfReader.text(
+                                                                                each.getKey()
+                                                                                        .address()),
+                                                                        each.getValue()),
+                                                        "free that port"))
+                                        .sorted()
+                                        .toList()));
     }
 
     /** Sends heartbeats from the thread of the local server, so that they end if it hangs. */

@@ -6,7 +6,8 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.driver.nft.service.DnsNatTable;
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.model.Problem;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.plan.service.PodDnsPath;
 import java.io.IOException;
@@ -59,7 +60,7 @@ public final class PodDnsMonitor implements AutoCloseable {
 
     private final DnsNatTable table;
     private final PodDnsProbe probe;
-    private final ActiveFaults faults;
+    private final ActiveProblems problems;
     private final LongSupplier hostChanges;
     private final Duration probeTimeout;
     private final Duration lastProbeTimeout;
@@ -83,14 +84,17 @@ public final class PodDnsMonitor implements AutoCloseable {
      *     rules
      */
     public PodDnsMonitor(
-            CommandRunner host, ProbeNamespace pod, ActiveFaults faults, LongSupplier hostChanges) {
-        this(host, pod, faults, hostChanges, QUERY_TIMEOUT, LAST_QUERY_TIMEOUT);
+            CommandRunner host,
+            ProbeNamespace pod,
+            ActiveProblems problems,
+            LongSupplier hostChanges) {
+        this(host, pod, problems, hostChanges, QUERY_TIMEOUT, LAST_QUERY_TIMEOUT);
     }
 
     PodDnsMonitor(
             CommandRunner host,
             ProbeNamespace pod,
-            ActiveFaults faults,
+            ActiveProblems problems,
             LongSupplier hostChanges,
             Duration probeTimeout,
             Duration lastProbeTimeout) {
@@ -99,7 +103,7 @@ public final class PodDnsMonitor implements AutoCloseable {
         this.hostChanges = hostChanges;
         this.table = new DnsNatTable(host);
         this.probe = new PodDnsProbe(host, pod);
-        this.faults = faults;
+        this.problems = problems;
     }
 
     /** Sets the desired path. The first call starts the monitor. */
@@ -132,7 +136,9 @@ public final class PodDnsMonitor implements AutoCloseable {
     @Nullable String check() {
         var path = desired;
         var failure = path == null ? null : firstFailure(path, QUERY_TIMEOUT, true);
-        return failure == null ? null : faults.active().getOrDefault(PATH_FAULT, failure.summary());
+        return failure == null
+                ? null
+                : problems.faults().getOrDefault(PATH_FAULT, failure.summary());
     }
 
     private void run() {
@@ -160,9 +166,11 @@ public final class PodDnsMonitor implements AutoCloseable {
     private void applyRules(PodDnsPath path) {
         try {
             table.apply(path, tableChanged.getAndSet(false));
-            faults.clear(RULES_FAULT);
+            problems.clear(RULES_FAULT);
         } catch (IOException failed) {
-            raise(RULES_FAULT, "failed to apply the NAT rules for DNS: " + failed.getMessage());
+            raise(
+                    RULES_FAULT,
+                    Problem.error("failed to apply the NAT rules for DNS: " + failed.getMessage()));
         }
     }
 
@@ -174,7 +182,7 @@ public final class PodDnsMonitor implements AutoCloseable {
         var failure = listening ? firstFailure(path, timeout, isTcpDue(path)) : null;
         failures = failure == null ? 0 : failures + 1;
         if (failure == null) {
-            faults.clear(PATH_FAULT);
+            problems.clear(PATH_FAULT);
             diagnosisDue = Long.MIN_VALUE;
         } else if (failures >= FAILURE_THRESHOLD && now() >= diagnosisDue) {
             diagnosisDue = now() + DIAGNOSIS_INTERVAL_MILLIS;
@@ -205,19 +213,20 @@ public final class PodDnsMonitor implements AutoCloseable {
         }
     }
 
-    private String diagnose(PodDnsPath path, PodDnsProbe.Failure failure) {
+    private Problem diagnose(PodDnsPath path, PodDnsProbe.Failure failure) {
         try {
             return probe.diagnose(path, failure);
         } catch (IOException | RuntimeException failed) {
-            return "%s; failed to find the cause: %s"
-                    .formatted(failure.summary(), failed.getMessage());
+            return Problem.error(
+                    "%s; failed to find the cause: %s"
+                            .formatted(failure.summary(), failed.getMessage()));
         }
     }
 
     /** Raises a fault, unless closing the monitor has interrupted the failed operation. */
-    private void raise(String component, String message) {
+    private void raise(String code, Problem fault) {
         if (!Thread.currentThread().isInterrupted()) {
-            faults.raise(component, message);
+            problems.set(code, fault);
         }
     }
 

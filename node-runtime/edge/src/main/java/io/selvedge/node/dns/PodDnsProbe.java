@@ -7,12 +7,15 @@ import io.selvedge.dns.resolve.DnsProbeMessage;
 import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.nft.DropExplainer;
+import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.driver.nft.NftCommand;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.Drop;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.plan.service.PodDnsPath;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -26,7 +29,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -160,12 +162,12 @@ record PodDnsProbe(CommandRunner host, ProbeNamespace pod) {
     }
 
     /** Describes a failure with its cause and fix. Blocks for about two seconds. */
-    String diagnose(PodDnsPath path, Failure failure) throws IOException {
+    Problem diagnose(PodDnsPath path, Failure failure) throws IOException {
         var target = failure.target();
         if (failure.foreign()) {
-            return failure.summary()
-                    + ": stop the other program ('ss -lntup sport = :53'), or remove the early NAT"
-                    + " rule that redirects the queries ('nft list ruleset')";
+            return Problem.error(
+                    failure.summary(),
+                    "stop the other program ('ss -lntup sport = :53'), or remove the early NAT rule that redirects the queries ('nft list ruleset')");
         }
         var queries = new Flow(target.from(), target.to());
         var responses = new Flow(path.serverFor(target.to()), target.from());
@@ -177,22 +179,23 @@ record PodDnsProbe(CommandRunner host, ProbeNamespace pod) {
             var drop = result.dropped();
             var prefix = failure.summary() + (inbound ? ": the queries" : ": the responses");
             if (drop != null) {
-                return "%s are dropped by %s%s"
-                        .formatted(
-                                prefix,
-                                drop,
-                                drop.isManaged() ? "" : "; run: " + fix(drop, target, inbound));
+                return DropExplainer.dropped(
+                        prefix, drop, drop.isManaged() ? "" : "run: " + fix(drop, target, inbound));
             }
-            if (result.seen() && !result.left() && hasLegacyTables(target)) {
+            if (result.seen()
+                    && !result.left()
+                    && LegacyIptables.mayDrop(host, target.to().isV6())) {
                 var chain = inbound ? "INPUT" : "OUTPUT";
-                return "%s are dropped by iptables-legacy, most likely in chain %s; run: %s"
-                        .formatted(prefix, chain, iptables("-legacy", chain, target, inbound));
+                return DropExplainer.dropped(
+                        prefix,
+                        "iptables-legacy, most likely in chain " + chain,
+                        "run: " + iptables("-legacy", chain, target, inbound));
             }
         }
-        return ("%s, and no nftables rule drops them: check that the host has the address %s, that"
-                        + " no other program uses the port ('ss -lntup sport = :53'), that no early"
-                        + " NAT rule redirects the queries, and that the conntrack table is not full")
-                .formatted(failure.summary(), responses.from());
+        return Problem.error(
+                "%s, and no nftables rule drops them".formatted(failure.summary()),
+                "check that the host has the address %s, that no other program uses the port ('ss -lntup sport = :53'), that no early NAT rule redirects the queries, and that the conntrack table is not full"
+                        .formatted(responses.from()));
     }
 
     private void repeat(Target target) {
@@ -247,15 +250,5 @@ record PodDnsProbe(CommandRunner host, ProbeNamespace pod) {
                         inbound ? "-s" : "-d",
                         target.pods(),
                         inbound ? "--dport" : "--sport");
-    }
-
-    /** Returns whether the host has iptables-legacy tables, which nftables tracing cannot see. */
-    private boolean hasLegacyTables(Target target) throws IOException {
-        var names = "/proc/net/%s_tables_names".formatted(target.to().isV6() ? "ip6" : "ip");
-        return !run("cat", names).stdout().isBlank();
-    }
-
-    private CommandRunner.Output run(String... command) throws IOException {
-        return host.attempt(Map.of(), "", List.of(command));
     }
 }

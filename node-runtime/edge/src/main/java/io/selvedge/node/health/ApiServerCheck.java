@@ -3,6 +3,7 @@
 package io.selvedge.node.health;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -33,7 +34,7 @@ final class ApiServerCheck implements HostCheck {
     }
 
     @Override
-    public @Nullable String run(Plan plan) {
+    public @Nullable Problem run(Plan plan) {
         var relay = plan.cloud().hosts().apiRelay();
         return check(relay.servers(), relay.gateways());
     }
@@ -43,7 +44,7 @@ final class ApiServerCheck implements HostCheck {
      *
      * @param gateways the addresses at which the node relays; other IP families are not checked
      */
-    static @Nullable String check(Map<IpAddress, Integer> servers, List<IpAddress> gateways) {
+    static @Nullable Problem check(Map<IpAddress, Integer> servers, List<IpAddress> gateways) {
         var failures = new ArrayList<String>();
         servers.forEach((address, port) -> {
             if (gateways.stream().anyMatch(gateway -> gateway.isV6() == address.isV6())) {
@@ -57,9 +58,9 @@ final class ApiServerCheck implements HostCheck {
         });
         return failures.isEmpty()
                 ? null
-                : ("this connector cannot reach the API server at %s, so connections from edge pods"
-                                + " to kubernetes.default fail; allow these connections, or correct"
-                                + " the API server's --advertise-address")
-                        .formatted(String.join(", ", failures));
+                : Problem.warning(
+                        "this connector cannot reach the API server at %s, so connections from edge pods to kubernetes.default fail"
+                                .formatted(String.join(", ", failures)),
+                        "allow these connections, or correct the API server's --advertise-address");
     }
 }

@@ -3,6 +3,7 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.model.Problem;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.Plan;
@@ -24,17 +25,17 @@ record CloudCniCheck(CommandRunner host, LongSupplier network) implements HostCh
     }
 
     @Override
-    public @Nullable String run(Plan plan) throws IOException {
+    public @Nullable Problem run(Plan plan) throws IOException {
         var own = HostNetworkSettings.OWN_DEVICE_WITH_CALICO;
         for (var address : plan.cloud().gateways()) {
             if (plan.ip().containsKey(new IpResource.Address(address, own).key())
                     && host.run("", "ip", "-brief", "address", "show", "up", "to", "" + address)
                             .lines()
                             .allMatch(line -> line.isBlank() || line.startsWith(own + " "))) {
-                return ("Calico's tunnel address %s is missing from this host, or its device"
-                                + " (vxlan.calico or tunl0) is down, so the pods of other cloud nodes"
-                                + " are unreachable; check that calico-node (Felix) runs on this node")
-                        .formatted(address);
+                return Problem.error(
+                        "Calico's tunnel address %s is missing from this host, or its device (vxlan.calico or tunl0) is down, so the pods of other cloud nodes are unreachable"
+                                .formatted(address),
+                        "check that calico-node (Felix) runs on this node");
             }
         }
         return null;

@@ -4,6 +4,7 @@ package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
@@ -74,14 +75,17 @@ final class ClusterMtuMonitor {
                     }
                 });
         planned.removeIf(peer -> mtus.tunnelFault(peer) == null);
-        status.warnings()
+        status.problems()
                 .set(
                         WARNING,
                         planned.isEmpty()
                                 ? null
-                                : "the tunnel to %s passes only %d bytes, so this host limits or fragments larger packets; for more throughput, raise the MTU of the network between the clusters"
-                                        .formatted(
-                                                planned.first(), mtus.tunnelMtu(planned.first())));
+                                : Problem.warning(
+                                        "the tunnel to %s passes only %d bytes, so this host limits or fragments larger packets"
+                                                .formatted(
+                                                        planned.first(),
+                                                        mtus.tunnelMtu(planned.first())),
+                                        "for more throughput, raise the MTU of the network between the clusters"));
     }
 
     /** Returns the tunnels that are in use. A new remote endpoint counts as a new path. */

@@ -7,6 +7,7 @@ import static io.selvedge.driver.pods.RuntimeNetworkStatus.under;
 
 import io.selvedge.driver.cni.CniDriver;
 import io.selvedge.driver.pods.RuntimeNetworkStatus;
+import io.selvedge.model.Problem;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
@@ -38,7 +39,7 @@ record CniRuntimeCheck(NodeSettings settings, List<Path> runtimes) implements Ho
     }
 
     @Override
-    public @Nullable String run(Plan plan) throws IOException {
+    public @Nullable Problem run(Plan plan) throws IOException {
         var conflist = settings.cniConfDir().resolve(CniDriver.FILE);
         var runtime =
                 plan.cni().isEmpty() || !Files.exists(conflist)
@@ -54,8 +55,10 @@ record CniRuntimeCheck(NodeSettings settings, List<Path> runtimes) implements Ho
                         : "install the standard plugins, and set cni.conf-dir and cni.bin-dir to the runtime's directories";
         if (runtime.confDir() != null
                 && !isSame(under(root, runtime.confDir()), settings.cniConfDir())) {
-            return "the container runtime reads its CNI configuration from %s, which lacks %s; %s"
-                    .formatted(runtime.confDir(), CniDriver.FILE, fix);
+            return Problem.error(
+                    "the container runtime reads its CNI configuration from %s, which lacks %s"
+                            .formatted(runtime.confDir(), CniDriver.FILE),
+                    fix);
         }
         var missing =
                 CniDriver.requiredPlugins(settings.cniConfDir()).stream()
@@ -67,12 +70,16 @@ record CniRuntimeCheck(NodeSettings settings, List<Path> runtimes) implements Ho
                                                         LinkOption.NOFOLLOW_LINKS)))
                         .toList();
         if (!runtime.binDirs().isEmpty() && !missing.isEmpty()) {
-            return "no pod can start, because the container runtime loads CNI plugins from %s, where %s are missing; install them there, or %s"
-                    .formatted(runtime.binDirs(), missing, fix);
+            return Problem.error(
+                    "no pod can start, because the container runtime loads CNI plugins from %s, where %s are missing"
+                            .formatted(runtime.binDirs(), missing),
+                    "install them there, or %s".formatted(fix));
         }
         return runtime.problem() == null
                 ? null
-                : "the container runtime has no pod network (%s); %s"
-                        .formatted(runtime.problem(), fix);
+                : Problem.error(
+                        "the container runtime has no pod network (%s)"
+                                .formatted(runtime.problem()),
+                        fix);
     }
 }

@@ -3,6 +3,7 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.ip.ConntrackTable;
+import io.selvedge.model.Problem;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
 import java.util.List;
@@ -35,7 +36,7 @@ final class ConntrackCheck implements HostCheck {
     }
 
     @Override
-    public @Nullable String run(Plan plan) {
+    public @Nullable Problem run(Plan plan) {
         try {
             if (proxiesServices && !plan.cni().isEmpty()) {
                 ConntrackTable.tune();
@@ -47,11 +48,13 @@ final class ConntrackCheck implements HostCheck {
         reported = isFull(table);
         return table == null || !reported
                 ? null
-                : "the conntrack table is %s (the limit is %d entries), so new connections %s dropped; find the source with 'conntrack -L', or increase net.netfilter.nf_conntrack_max"
-                        .formatted(
-                                table.exceeds(99) ? "full" : "nearly full",
-                                table.limit(),
-                                table.exceeds(99) ? "are" : "may be");
+                : Problem.error(
+                        "the conntrack table is %s (the limit is %d entries), so new connections %s dropped"
+                                .formatted(
+                                        table.exceeds(99) ? "full" : "nearly full",
+                                        table.limit(),
+                                        table.exceeds(99) ? "are" : "may be"),
+                        "find the source with 'conntrack -L', or increase net.netfilter.nf_conntrack_max");
     }
 
     @Override

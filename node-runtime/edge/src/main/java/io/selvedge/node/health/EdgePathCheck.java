@@ -7,6 +7,7 @@ import io.selvedge.driver.icmp.IcmpPinger;
 import io.selvedge.driver.nft.NftAlarm;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.Plan;
@@ -20,12 +21,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,8 +33,7 @@ import org.jspecify.annotations.Nullable;
  * responding edge proves the path, for each next hop.
  *
  * <p>Edges may be switched off, so missing replies alone are not a fault. They are a fault if an
- * edge responds at its fabric address, which the agent reaches through its own tunnel, or if the
- * connector reports that its firewall drops the probes.
+ * edge responds at its fabric address, which the agent reaches through its own tunnel.
  */
 final class EdgePathCheck implements HostCheck {
 
@@ -52,7 +50,7 @@ final class EdgePathCheck implements HostCheck {
 
     private final IcmpPinger pinger;
     private final StatusRegistry status;
-    private final Supplier<Optional<String>> connectorFault;
+
     private final LongSupplier firewall;
 
     /** The pod CIDR of the edge that responded last, by next hop. */
@@ -68,19 +66,11 @@ final class EdgePathCheck implements HostCheck {
     /** The number of consecutive runs in which no edge responded through some next hop. */
     private int unansweredRuns;
 
-    /**
-     * Creates the check.
-     *
-     * @param connectorFault returns a connector's current report about dropped traffic
-     */
-    EdgePathCheck(
-            IcmpPinger pinger,
-            StatusRegistry status,
-            Supplier<Optional<String>> connectorFault,
-            LongSupplier firewall) {
+    EdgePathCheck(IcmpPinger pinger, StatusRegistry status, LongSupplier firewall) {
+
         this.pinger = pinger;
         this.status = status;
-        this.connectorFault = connectorFault;
+
         this.firewall = firewall;
     }
 
@@ -88,8 +78,7 @@ final class EdgePathCheck implements HostCheck {
     public Object inputs(Plan plan) {
         return plan.cloud().connectorAddresses().isEmpty()
                 ? List.of()
-                : List.of(
-                        System.identityHashCode(plan), firewall.getAsLong(), connectorFault.get());
+                : List.of(System.identityHashCode(plan), firewall.getAsLong());
     }
 
     @Override
@@ -98,7 +87,7 @@ final class EdgePathCheck implements HostCheck {
     }
 
     @Override
-    public @Nullable String run(Plan plan) throws IOException {
+    public @Nullable Problem run(Plan plan) throws IOException {
         int unansweredBefore = unansweredRuns;
         unansweredRuns = 0;
         var state = status.viewAndPlan();
@@ -128,10 +117,11 @@ final class EdgePathCheck implements HostCheck {
                 } else if (!connectors.isEmpty()
                         && plan.cloud().gateways().stream()
                                 .anyMatch(it -> it.isV6() == to.isV6())) {
-                    return ("pods cannot reach edges, because the cloud's CNI provides no working"
-                                    + " next hop to the connector's address %s; check 'ip route get"
-                                    + " %1$s', and that Flannel or Calico runs on both nodes")
-                            .formatted(connectors.getFirst());
+                    return Problem.error(
+                            "pods cannot reach edges, because the cloud's CNI provides no working next hop to the connector's address %s"
+                                    .formatted(connectors.getFirst()),
+                            "check 'ip route get %s', and that Flannel or Calico runs on both nodes"
+                                    .formatted(connectors.getFirst()));
                 }
             }
         }
@@ -178,12 +168,9 @@ final class EdgePathCheck implements HostCheck {
     }
 
     /** Returns the fault for edges that do not respond, or null if they may be switched off. */
-    private @Nullable String diagnose(
+    private @Nullable Problem diagnose(
             IpResource.NextHop hop, Set<Cidr> edges, IpAddress own, View view) throws IOException {
-        var reported = connectorFault.get();
-        if (reported.isPresent()) {
-            return "pods cannot reach edges; " + reported.get();
-        }
+
         var byFabricAddress = new HashMap<IpAddress, Cidr>();
         for (var pods : edges) {
             var node = view.podCidrOwner(pods);
@@ -201,10 +188,11 @@ final class EdgePathCheck implements HostCheck {
             if (pinger.send(patient).stream().anyMatch(IcmpPinger.Echo::isAnswered)) {
                 return null; // The link is too slow for the short timeout, or has loss.
             }
-            return ("pods cannot reach edges: the pod network %s does not respond via %s on %s,"
-                            + " although its edge is running; check 'ip route get %s' on this node,"
-                            + " and run selvedge doctor on the connector")
-                    .formatted(pods, hop.via(), hop.device(), pods.gateway());
+            return Problem.error(
+                    "pods cannot reach edges: the pod network %s does not respond via %s on %s, although its edge is running"
+                            .formatted(pods, hop.via(), hop.device()),
+                    "check 'ip route get %s' on this node, and run selvedge doctor on the connector"
+                            .formatted(pods.gateway()));
         }
         return null;
     }

@@ -6,13 +6,14 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.icmp.EchoFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
 import io.selvedge.driver.icmp.SocketPinger;
-import io.selvedge.driver.nft.LegacyIptables;
+import io.selvedge.driver.nft.DropExplainer;
 import io.selvedge.driver.nft.NftCheckpoints;
 import io.selvedge.driver.nft.NftCheckpoints.Selector;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.Plan;
@@ -114,14 +115,14 @@ final class EgressCheck implements HostCheck {
     }
 
     @Override
-    public @Nullable String run(Plan plan) throws IOException {
+    public @Nullable Problem run(Plan plan) throws IOException {
         var probe = PlanFacts.probePod(plan);
         var rules = PlanFacts.fixedRules(plan);
         return probe == null || rules == null ? null : run(probe, rules.protectedCidrs());
     }
 
     /** Checks all destinations, except those in the fabric's own prefixes. */
-    @Nullable String run(IpResource.ProbePod probe, Set<Cidr> fabric) throws IOException {
+    @Nullable Problem run(IpResource.ProbePod probe, Set<Cidr> fabric) throws IOException {
         long revision = firewall.getAsLong();
         var targets = targets(probe, fabric);
         var queries = new ArrayList<String>();
@@ -138,9 +139,11 @@ final class EgressCheck implements HostCheck {
                 continue; // The host itself cannot send there, as on a disconnected site.
             }
             if (ofPod.device() == null) {
-                return ("this host can reach %s, but does not route the packets of pods there;"
-                                + " run 'ip rule' and '%s' to find the routing rule, and remove it")
-                        .formatted(target.name(), ofPod.command());
+                return Problem.error(
+                        "this host can reach %s, but does not route the packets of pods there"
+                                .formatted(target.name()),
+                        "run 'ip rule' and '%s' to find the routing rule, and remove it"
+                                .formatted(ofPod.command()));
             }
             devices.put(target, ofPod.device());
         }
@@ -193,7 +196,7 @@ final class EgressCheck implements HostCheck {
     }
 
     /** Checks that the kernel would forward replies that arrive on each target's device. */
-    private @Nullable String findReplyRouteFault(Map<Target, String> devices) throws IOException {
+    private @Nullable Problem findReplyRouteFault(Map<Target, String> devices) throws IOException {
         var queries = new ArrayList<String>();
         devices.forEach(
                 (target, device) -> queries.add(target.outbound().reversed().routeGet(device)));
@@ -209,8 +212,10 @@ final class EgressCheck implements HostCheck {
                                         ? "run: sysctl -w %srp_filter=0".formatted(sysctl)
                                         : "run 'ip rule' and '%s' to find the cause"
                                                 .formatted(route.command());
-                return "this host does not forward replies from %s on %s to pods; %s"
-                        .formatted(each.getKey().name(), each.getValue(), fix);
+                return Problem.error(
+                        "this host does not forward replies from %s on %s to pods"
+                                .formatted(each.getKey().name(), each.getValue()),
+                        fix);
             }
         }
         return null;
@@ -221,7 +226,7 @@ final class EgressCheck implements HostCheck {
         return output.stdout().strip().equals("0");
     }
 
-    private @Nullable String findFirewallFault(Set<Target> targets) throws IOException {
+    private @Nullable Problem findFirewallFault(Set<Target> targets) throws IOException {
         var probes = new LinkedHashMap<Selector, Target>();
         var pings = new ArrayList<Selector>();
         for (var target : targets) {
@@ -256,17 +261,18 @@ final class EgressCheck implements HostCheck {
                                             target.name()),
                             probe);
                 } else if (count.translated() == 0 && count.forwarded() > 0) {
-                    return ("packets from pods to %s are not masqueraded, so no reply can return;"
-                                    + " find the rule that exempts %s from connection tracking or"
-                                    + " NAT with 'nft list ruleset', and remove it")
-                            .formatted(target.name(), target.pods());
+                    return Problem.error(
+                            "packets from pods to %s are not masqueraded, so no reply can return"
+                                    .formatted(target.name()),
+                            "find the rule that exempts %s from connection tracking or NAT with 'nft list ruleset', and remove it"
+                                    .formatted(target.pods()));
                 }
             }
         }
         return null;
     }
 
-    private String describeDrop(String packets, Map.Entry<Selector, Target> probe)
+    private Problem describeDrop(String packets, Map.Entry<Selector, Target> probe)
             throws IOException {
         var selector = probe.getKey();
         var pods = probe.getValue().pods();
@@ -284,19 +290,16 @@ final class EgressCheck implements HostCheck {
                         .trace(List.of(flow), () -> send(List.of(selector), 4))
                         .of(flow)
                         .dropped();
-        var anywhere = Cidr.of(pods.base(), 0).toString();
-        if (drop != null && !drop.table().equals(NftCheckpoints.EGRESS_TABLE)) {
-            return "%s are dropped on this host by %s; to allow this traffic, run: %s"
-                    .formatted(packets, drop, drop.allowCommand(pods.toString(), anywhere));
-        }
-        if (LegacyIptables.mayDrop(host, pods.isV6())) {
-            return ("%s are dropped on this host by iptables-legacy; to allow this traffic, run:"
-                            + " %s -I FORWARD -s %s -j ACCEPT; %2$s -I FORWARD -d %3$s -j ACCEPT")
-                    .formatted(packets, pods.isV6() ? "ip6tables-legacy" : "iptables-legacy", pods);
-        }
-        return ("%s are dropped on this host; check the forward chains in 'nft list ruleset', 'ip"
-                        + " xfrm policy', and whether the conntrack table is full")
-                .formatted(packets);
+        boolean traced = drop != null && !drop.table().equals(NftCheckpoints.EGRESS_TABLE);
+        var explained =
+                new DropExplainer(host)
+                        .explain(
+                                packets, traced ? drop : null, pods, Cidr.of(pods.base(), 0), true);
+        return explained != null
+                ? explained
+                : Problem.error(
+                        "%s are dropped on this host".formatted(packets),
+                        "check the forward chains in 'nft list ruleset', 'ip xfrm policy', and whether the conntrack table is full");
     }
 
     private void send(List<Selector> selectors, int rounds) {

@@ -3,13 +3,14 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.nft.LegacyIptables;
+import io.selvedge.driver.nft.DropExplainer;
 import io.selvedge.driver.nft.NftCheckpoints;
 import io.selvedge.driver.nft.NftCheckpoints.Selector;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerPath;
@@ -33,8 +34,6 @@ import org.jspecify.annotations.Nullable;
  * observes it, after a firewall change and when no gossip has arrived for a while.
  */
 final class GossipCheck implements HostCheck {
-
-    static final String COMPONENT = "replication";
 
     /** The time without gossip after which the check runs. An idle node polls every 20 s. */
     private static final long QUIET_MILLIS = 35_000;
@@ -79,7 +78,7 @@ final class GossipCheck implements HostCheck {
     }
 
     @Override
-    public @Nullable String run(Plan plan) throws IOException {
+    public @Nullable Problem run(Plan plan) throws IOException {
         var own = plan.ownAddress();
         var fabric = PlanFacts.fabricCidr(plan);
         var rules = PlanFacts.fixedRules(plan);
@@ -100,36 +99,30 @@ final class GossipCheck implements HostCheck {
                         : run(own, fabric.cidr(), rules.controlPort(), peers);
         // Without a local cause this is only a warning, because a node works without its peers'
         // agents.
-        if (fault == null && quiet) {
-            status.warnings()
-                    .raise(
-                            COMPONENT,
-                            "this node receives no records although a tunnel is healthy, and this"
-                                    + " host does not drop them; check that the agent runs on the"
-                                    + " connector, and run selvedge doctor there");
-        } else {
-            status.warnings().clear(COMPONENT);
-        }
-        return fault;
+        return fault == null && quiet
+                ? Problem.warning(
+                        "this node receives no records although a tunnel is healthy, and this host does not drop them",
+                        "check that the agent runs on the connector, and run selvedge doctor there")
+                : fault;
     }
 
     /** Checks the gossip with peers to which a tunnel is established. */
-    @Nullable String run(IpAddress own, Cidr fabric, int port, List<IpAddress> peers)
+    @Nullable Problem run(IpAddress own, Cidr fabric, int port, List<IpAddress> peers)
             throws IOException {
         var flows = peers.stream().map(peer -> new Flow(own, peer)).toList();
         var routes = RouteLookup.of(host, flows.stream().map(each -> each.routeGet(null)).toList());
         for (var route : routes) {
             var device = route.device();
             if (device == null ? quiet : !HostNetworkSettings.TUNNEL_DEVICES.contains(device)) {
-                return ("this node cannot exchange records, because %s; find the routing rule with"
-                                + " 'ip rule' and '%s', and give it a priority above %d")
-                        .formatted(
-                                device == null
-                                        ? "the kernel rejects packets to fabric addresses"
-                                        : "table %s routes fabric addresses to %s instead of a tunnel"
-                                                .formatted(route.table(), device),
-                                route.command(),
-                                HostNetworkSettings.LAST_PRIORITY);
+                return Problem.error(
+                        "this node cannot exchange records, because %s"
+                                .formatted(
+                                        device == null
+                                                ? "the kernel rejects packets to fabric addresses"
+                                                : "table %s routes fabric addresses to %s instead of a tunnel"
+                                                        .formatted(route.table(), device)),
+                        "find the routing rule with 'ip rule' and '%s', and give it a priority above %d"
+                                .formatted(route.command(), HostNetworkSettings.LAST_PRIORITY));
             }
         }
         var inbound = new Selector(fabric, own.asCidr(), "udp", port, false);
@@ -146,21 +139,22 @@ final class GossipCheck implements HostCheck {
             var count = Objects.requireNonNull(counts.get(selector));
             if (count.unchanged() < count.entered()) {
                 boolean in = selector.equals(inbound);
+                var packets =
+                        "this node cannot %s records, because gossip packets (UDP port %d) %s the fabric addresses %s"
+                                .formatted(
+                                        in ? "receive" : "request or send",
+                                        port,
+                                        in ? "from" : "to",
+                                        fabric);
                 var cause =
                         findCause(
+                                packets,
                                 in ? flows.stream().map(Flow::reversed).toList() : flows,
                                 own,
                                 fabric,
                                 count.unchanged() == 0);
                 if (cause != null) {
-                    return ("this node cannot %s records, because gossip (UDP port %d) %s the fabric"
-                                    + " addresses %s is dropped on this host by %s")
-                            .formatted(
-                                    in ? "receive" : "request or send",
-                                    port,
-                                    in ? "from" : "to",
-                                    fabric,
-                                    cause);
+                    return cause;
                 }
             }
         }
@@ -171,8 +165,9 @@ final class GossipCheck implements HostCheck {
      * Returns the rule that drops the flows, with the fix. Returns null if Selvedge's own rate
      * limits may be the cause.
      */
-    private @Nullable String findCause(
-            List<Flow> flows, IpAddress own, Cidr fabric, boolean allDropped) throws IOException {
+    private @Nullable Problem findCause(
+            String packets, List<Flow> flows, IpAddress own, Cidr fabric, boolean allDropped)
+            throws IOException {
         var tracer = new NftPacketTracer(host);
         var drops = List.<NftPacketTracer.Drop>of();
         for (int attempt = 0; attempt < 3 && drops.isEmpty(); attempt++) {
@@ -184,18 +179,18 @@ final class GossipCheck implements HostCheck {
         }
         for (var drop : drops) {
             if (!drop.isManaged()) {
-                return "%s; to allow it, run: %s"
-                        .formatted(drop, drop.allowCommand(fabric.toString(), own.toString()));
+                return DropExplainer.byRule(packets, drop, fabric, own.asCidr());
             }
         }
         if (!allDropped || !drops.isEmpty()) {
             return null;
         }
-        return LegacyIptables.mayDrop(host, own.isV6())
-                ? ("iptables-legacy; to allow it, run: %1$s -I INPUT -s %2$s -d %3$s -j ACCEPT;"
-                                + " %1$s -I OUTPUT -s %3$s -d %2$s -j ACCEPT")
-                        .formatted(own.isV6() ? "ip6tables-legacy" : "iptables-legacy", fabric, own)
-                : "a firewall or NAT rule; search 'nft list ruleset' for the port and these"
-                        + " addresses, and exempt them";
+        var legacy = new DropExplainer(host).explain(packets, null, fabric, own.asCidr(), false);
+        return legacy != null
+                ? legacy
+                : DropExplainer.dropped(
+                        packets,
+                        "a firewall or NAT rule",
+                        "search 'nft list ruleset' for the port and these addresses, and exempt them");
     }
 }

@@ -208,7 +208,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                         tcpUdpProbe,
                         pathMtus,
                         diagnoses,
-                        deps.statusRegistry().faults(),
+                        deps.statusRegistry().problems(),
                         MonotonicClock::nowMillis);
         this.diagnoser = new PathDiagnoser(deps.host(), deps.ikeProbers());
         var self = context.getSelf();
@@ -600,7 +600,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
 
     private Behavior<Command> stop() {
         probers.values().forEach(Prober::close);
-        deps.hostChecks().close();
+
         return this;
     }
 }

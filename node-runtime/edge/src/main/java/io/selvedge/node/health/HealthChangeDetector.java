@@ -67,7 +67,7 @@ final class HealthChangeDetector {
         var fault = health.fault();
         return new HealthDebouncer.Observation(
                 level(health.health()),
-                fault == null || fault.equals(PeerHealth.Fault.DIAGNOSING) ? null : fault.message(),
+                fault == null || fault.equals(PeerHealth.Fault.DIAGNOSING) ? null : fault.text(),
                 fault == null || !fault.step().isOnThisHost());
     }
 

@@ -2,9 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
+import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
 import io.selvedge.node.health.UnreachablePeer.Kind;
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.HealthProbeHistory.ProbeSummary;
 import io.selvedge.paths.PathHealth;
@@ -19,16 +20,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Combines probe results, TCP and UDP checks, path MTUs and diagnoses into the health and fault of
  * a peer. Evaluating a peer whose fault is not known yet requests a diagnosis. Not thread-safe.
  *
- * @param faults the current faults of this node's own components
+ * @param problems the current problems of this node's own components
  * @param millis a monotonic clock in milliseconds
  */
 record HealthEvaluator(
@@ -37,7 +36,7 @@ record HealthEvaluator(
         TcpUdpProbe tcpUdpProbe,
         PathMtus pathMtus,
         DiagnosisCache diagnoses,
-        ActiveFaults faults,
+        ActiveProblems problems,
         LongSupplier millis) {
     /** The node components that must work for any tunnel to be established. */
     private static final List<String> REQUIRED_COMPONENTS =
@@ -49,17 +48,19 @@ record HealthEvaluator(
     private static final Fault NO_TUNNEL =
             new Fault(
                     Step.TUNNEL,
-                    "no tunnel is established; check that the peer is running and"
-                            + " that UDP ports 500 and 4500 (or the port of its public"
-                            + " address) are open between the two nodes");
+                    "no tunnel is established",
+                    "check that the peer is running and that UDP ports 500 and 4500 (or the port of its public address) are open between the two nodes");
     private static final Fault NO_DIRECT_PATH =
-            PathDiagnoser.relayedFault("run selvedge doctor on the peer's host to find the cause");
+            new Fault(
+                    Step.RELAYED,
+                    PathDiagnoser.RELAYED,
+                    "run selvedge doctor on the peer's host to find the cause");
 
     private static final Fault NO_PROBES =
             new Fault(
                     Step.NODE,
-                    "no recent probe results; check the node's log for the reason why"
-                            + " probes cannot be sent");
+                    "no recent probe results",
+                    "check the node's log for the reason why probes cannot be sent");
 
     PeerHealth of(Plan current, PeerPlan peer, @Nullable PeerPath path) {
         var all = probeTargets.of(current, peer);
@@ -101,8 +102,8 @@ record HealthEvaluator(
         if (quality.loss() >= MAX_LOSS) {
             return new Fault(
                     Step.REMOTE,
-                    "%d%% of the probes are lost; check the links of both nodes, and whether a pod overloads them"
-                            .formatted(Math.round(100 * quality.loss())));
+                    "%d%% of the probes are lost".formatted(Math.round(100 * quality.loss())),
+                    "check the links of both nodes, and whether a pod overloads them");
         }
         return path == null || path.type() == PeerPath.PathType.RELAY
                 ? null
@@ -137,10 +138,9 @@ record HealthEvaluator(
                 ProbeSummary.NONE,
                 new Fault(
                         Step.FIREWALL,
-                        "the peer is flooding this node, so its tunnel is"
-                                + " rate-limited until the flood has stopped for a minute;"
-                                + " check the peer's workloads, or revoke the peer with"
-                                + " 'selvedge revoke'",
+                        Problem.error(
+                                "the peer is flooding this node, so its tunnel is rate-limited until the flood has stopped for a minute",
+                                "check the peer's workloads, or revoke the peer with 'selvedge revoke'"),
                         false));
     }
 
@@ -154,20 +154,20 @@ record HealthEvaluator(
      * one, otherwise the diagnosed cause.
      */
     private Fault withoutTunnel(PeerPlan peer, ProbeTarget probeTarget) {
-        var localFaults = new TreeMap<>(faults.active());
-        localFaults.keySet().retainAll(REQUIRED_COMPONENTS);
+        var local =
+                Problem.join(
+                        problems.all().stream()
+                                .filter(each -> REQUIRED_COMPONENTS.contains(each.code()))
+                                .map(each -> each.withPrefix(each.code() + ": "))
+                                .toList());
         var unreachable = unreachable(peer, Kind.TUNNEL, probeTarget);
         var found = diagnoses.of(unreachable);
-        if (localFaults.isEmpty()) {
+        if (local == null) {
             return found != null
                     ? found
                     : diagnoses.isPending(unreachable) ? Fault.DIAGNOSING : NO_TUNNEL;
         }
-        return new Fault(
-                Step.NODE,
-                localFaults.entrySet().stream()
-                        .map(each -> each.getKey() + ": " + each.getValue())
-                        .collect(Collectors.joining("; ")));
+        return new Fault(Step.NODE, local);
     }
 
     /**

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
+import io.selvedge.model.Problem;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -23,8 +24,8 @@ interface HostCheck {
      */
     Object inputs(Plan plan);
 
-    /** Returns the fault with its fix, or null if there is none. May block for several seconds. */
-    @Nullable String run(Plan plan) throws IOException;
+    /** Returns the fault or warning, or null if there is none. May block for several seconds. */
+    @Nullable Problem run(Plan plan) throws IOException;
 
     /** Returns the maximum time between two runs, in milliseconds. */
     default long intervalMillis() {

@@ -3,7 +3,8 @@
 package io.selvedge.node.health;
 
 import io.selvedge.model.Backoff;
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.model.Problem;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.plan.Plan;
 import io.selvedge.ratelimit.Throttle;
 import io.selvedge.ratelimit.TokenBucketRate;
@@ -35,8 +36,7 @@ final class HostCheckRunner {
 
     private final String component;
     private final HostCheck check;
-    private final ActiveFaults faults;
-    private final ActiveFaults warnings;
+    private final ActiveProblems problems;
     private final Executor executor;
     private final LongSupplier millis;
 
@@ -54,14 +54,12 @@ final class HostCheckRunner {
     HostCheckRunner(
             String component,
             HostCheck check,
-            ActiveFaults faults,
-            ActiveFaults warnings,
+            ActiveProblems problems,
             Executor executor,
             LongSupplier millis) {
         this.component = component;
         this.check = check;
-        this.faults = faults;
-        this.warnings = warnings;
+        this.problems = problems;
         this.executor = executor;
         this.millis = millis;
         this.dueAt = millis.getAsLong();
@@ -95,14 +93,15 @@ final class HostCheckRunner {
         try {
             delay = publish(check.run(plan));
             failures = 0;
-            warnings.clear(component + "-check");
+            problems.clear(component + "-check");
         } catch (IOException | RuntimeException failed) {
             LOG.atLevel(failures == 0 ? Level.INFO : Level.DEBUG)
                     .log("failed to run the {} check: {}", component, failed.toString());
             delay = Backoff.delayAfter(RETRY_MILLIS, failures++, HostCheck.IDLE_INTERVAL_MILLIS);
             if (failures >= FAILURES_BEFORE_WARNING) {
-                warnings.raise(
-                        component + "-check", "failed to run the check: " + failed.getMessage());
+                problems.set(
+                        component + "-check",
+                        Problem.warning("failed to run the check: " + failed.getMessage()));
             }
         } finally {
             dueAt = millis.getAsLong() + delay;
@@ -111,23 +110,22 @@ final class HostCheckRunner {
     }
 
     /** Raises or clears the fault, and returns the time until the next run. */
-    private long publish(@Nullable String fault) {
+    private long publish(@Nullable Problem fault) {
         boolean confirmed = suspected || !check.needsConfirmation();
         suspected = fault != null;
         if (fault == null) {
-            faults.clear(component);
+            problems.clear(component);
             return check.intervalMillis();
         }
         if (!confirmed) {
             return RETRY_MILLIS;
         }
-        faults.raise(
+        problems.set(
                 component,
                 check.mayBeIntended()
-                        ? fault.replaceFirst(
-                                "; |$",
-                                " (if this is intended, add %s to disabled-checks)$0"
-                                        .formatted(component))
+                        ? fault.withMessage(
+                                "%s (if this is intended, add %s to disabled-checks)"
+                                        .formatted(fault.message(), component))
                         : fault);
         return Math.min(FAULTY_INTERVAL_MILLIS, check.intervalMillis());
     }

@@ -9,14 +9,11 @@ import io.selvedge.driver.ip.ConntrackTable;
 import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.driver.pods.AddressLeases;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.status.ActiveFaults;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.OwnHealth;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Plan;
-import io.selvedge.replication.record.RecordVerifier;
-import io.selvedge.replication.record.Signer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -30,7 +27,7 @@ import java.util.stream.Stream;
  * Each check blocks on its own thread, so a slow check delays no other check. {@link #tick} must be
  * called from one thread, about once per second unless the checks are idle.
  */
-public final class HostChecks implements AutoCloseable {
+public final class HostChecks {
 
     /** The delay before the first checks, which lets tunnel setup use the CPU first. */
     private static final long STARTUP_MILLIS = 10_000;
@@ -38,7 +35,7 @@ public final class HostChecks implements AutoCloseable {
     private static final long LEGACY_POLL_MILLIS = 10_000;
 
     private final Dependencies deps;
-    private final FaultNotices notices;
+
     private final List<HostCheckRunner> runners = new ArrayList<>();
     private final long firstRunAt = MonotonicClock.nowMillis() + STARTUP_MILLIS;
     private final AtomicLong legacyChanges = new AtomicLong();
@@ -61,7 +58,6 @@ public final class HostChecks implements AutoCloseable {
             LongSupplier network,
             LongSupplier portConnections,
             HostPortRestorer hostPorts,
-            Signer signer,
             boolean edge,
             NodeSettings settings,
             StatusRegistry statusRegistry) {}
@@ -70,29 +66,22 @@ public final class HostChecks implements AutoCloseable {
         this.deps = deps;
         var status = deps.statusRegistry();
         LongSupplier firewall = () -> deps.foreignRules().getAsLong() + legacyChanges.get();
-        notices =
-                new FaultNotices(
-                        deps.pod(),
-                        deps.signer(),
-                        new RecordVerifier(),
-                        status,
-                        MonotonicClock::nowMillis);
+
         add("egress", new EgressCheck(deps.host(), deps.pod(), firewall, deps.network()));
-        add("host-ports", new HostPortRuleCheck(deps.hostPorts(), firewall, status.warnings()));
+        add("host-ports", new HostPortRuleCheck(deps.hostPorts(), firewall, status.problems()));
         add(
                 "published-ports",
                 new PublishedPortCheck(
                         deps.host(), firewall, deps.network(), deps.portConnections()));
         add(
-                GossipCheck.COMPONENT,
+                "replication",
                 new GossipCheck(deps.host(), status, firewall, MonotonicClock::nowMillis));
-        // The cause is usually not on this host, so the result must not affect its readiness.
-        add("api-server", new ApiServerCheck(), status.warnings());
+
+        add("api-server", new ApiServerCheck());
         add("cloud-cni", new CloudCniCheck(deps.host(), deps.network()));
         add(
                 OwnHealth.EDGES_FAULT,
-                new EdgePathCheck(
-                        new SocketPinger(deps.host()), status, notices::relayFault, firewall));
+                new EdgePathCheck(new SocketPinger(deps.host()), status, firewall));
         add("forwarding", new PodForwardingCheck(deps.host(), firewall, MonotonicClock::nowMillis));
         var settings = deps.settings();
         var services = settings.services();
@@ -103,10 +92,9 @@ public final class HostChecks implements AutoCloseable {
         boolean accepted = settings.disabledChecks().contains("multus");
         add(
                 accepted ? "multus-copy" : "multus",
-                new MultusCheck(settings.cniConfDir(), deps.edge() && !accepted),
-                status.warnings());
+                new MultusCheck(settings.cniConfDir(), deps.edge() && !accepted));
         add(
-                PodAddressCheck.COMPONENT,
+                "pod-addresses",
                 new PodAddressCheck(
                         leases,
                         new AddressLeases(leases, services.runtimes(), services.cniResults()),
@@ -114,17 +102,12 @@ public final class HostChecks implements AutoCloseable {
     }
 
     private void add(String component, HostCheck check) {
-        add(component, check, deps.statusRegistry().faults());
-    }
-
-    private void add(String component, HostCheck check, ActiveFaults results) {
         if (!deps.settings().disabledChecks().contains(component)) {
             runners.add(
                     new HostCheckRunner(
                             component,
                             check,
-                            results,
-                            deps.statusRegistry().warnings(),
+                            deps.statusRegistry().problems(),
                             task -> Thread.ofVirtual().name("check-" + component).start(task),
                             MonotonicClock::nowMillis));
         }
@@ -141,7 +124,6 @@ public final class HostChecks implements AutoCloseable {
             Thread.ofVirtual().name("check-legacy").start(this::pollLegacyRules);
         }
         runners.forEach(runner -> runner.tick(plan));
-        notices.tick(plan);
     }
 
     /** Returns whether {@link #tick} can wait for the given time, unless the host changes. */
@@ -161,11 +143,5 @@ public final class HostChecks implements AutoCloseable {
             legacyChanges.incrementAndGet();
             deps.statusRegistry().notifyChange();
         }
-    }
-
-    /** Closes the sockets for fault notices. The next call of {@link #tick} reopens them. */
-    @Override
-    public void close() {
-        notices.close();
     }
 }

@@ -3,7 +3,8 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.hostport.HostPortRestorer;
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.model.Problem;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
 import java.util.List;
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Restores the rules of hostPorts after firewall changes, and reports the pods for which it fails.
  */
-record HostPortRuleCheck(HostPortRestorer restorer, LongSupplier firewall, ActiveFaults warnings)
+record HostPortRuleCheck(HostPortRestorer restorer, LongSupplier firewall, ActiveProblems problems)
         implements HostCheck {
 
     @Override
@@ -22,8 +23,9 @@ record HostPortRuleCheck(HostPortRestorer restorer, LongSupplier firewall, Activ
     }
 
     @Override
-    public @Nullable String run(Plan plan) throws IOException {
-        warnings.set("host-ports", plan.cni().isEmpty() ? null : restorer.missingPrograms());
+    public @Nullable Problem run(Plan plan) throws IOException {
+        problems.set(
+                "host-port-programs", plan.cni().isEmpty() ? null : restorer.missingPrograms());
         return plan.cni().isEmpty() ? null : restorer.restore();
     }
 }

@@ -3,6 +3,7 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.cni.MultusConfig;
+import io.selvedge.model.Problem;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,18 +18,22 @@ record MultusCheck(Path confDir, boolean edge) implements HostCheck {
     }
 
     @Override
-    public @Nullable String run(Plan plan) throws IOException {
+    public @Nullable Problem run(Plan plan) throws IOException {
         var multus =
                 plan.cni().isEmpty() || !Files.isDirectory(confDir)
                         ? null
                         : MultusConfig.find(confDir);
         if (multus != null && multus.outdated()) {
-            return "%s contains an outdated copy of Selvedge's CNI configuration, which new pods get; restart the Multus pod on this node"
-                    .formatted(multus.file().getFileName());
+            return Problem.warning(
+                    "%s contains an outdated copy of Selvedge's CNI configuration, which new pods get"
+                            .formatted(multus.file().getFileName()),
+                    "restart the Multus pod on this node");
         }
         return multus == null || !edge
                 ? null
-                : "Multus %s the API server whenever a pod starts, so pods may not start or restart while the cloud is unreachable or slow; remove Multus from this edge, or accept this by adding multus to disabled-checks"
-                        .formatted(multus.thin() ? "queries" : "may query");
+                : Problem.warning(
+                        "Multus %s the API server whenever a pod starts, so pods may not start or restart while the cloud is unreachable or slow"
+                                .formatted(multus.thin() ? "queries" : "may query"),
+                        "remove Multus from this edge, or accept this by adding multus to disabled-checks");
     }
 }

@@ -7,12 +7,15 @@ import io.selvedge.driver.icmp.EchoFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
 import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.driver.ip.ConntrackTable;
+import io.selvedge.driver.nft.DropExplainer;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.Drop;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
 import io.selvedge.driver.nft.NftPacketTracer.FlowResult;
 import io.selvedge.driver.nft.NftPacketTracer.Results;
+import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.node.health.UnreachablePeer.Kind;
 import io.selvedge.node.paths.IkeProber;
 import io.selvedge.paths.IkeEndpoint;
@@ -54,6 +57,12 @@ final class PathDiagnoser {
     /** Matches the line number of each failed command in the error output of {@code ip -batch}. */
     private static final Pattern FAILED_COMMAND = Pattern.compile("Command failed -:(\\d+)");
 
+    static final String RELAYED =
+            "traffic uses the relay because the planned direct path is not established";
+
+    private static final String NO_REPLY = "packets leave through the tunnel but no reply arrives";
+    private static final String ASK_PEER = "run selvedge doctor on the peer's host";
+
     private final CommandRunner host;
     private final NftPacketTracer trace;
     private final Function<Consumer<IkeEndpoint>, IkeProber> ikeProbers;
@@ -79,7 +88,7 @@ final class PathDiagnoser {
     /**
      * An unreachable peer, with the details that its fault message needs.
      *
-     * @param localCidr the source of the affected packets, as written in a firewall rule
+     * @param localCidr the source of the affected packets
      * @param remoteCidr the destination of the affected packets
      * @param ikeAddresses the addresses of the IKE daemon at the other end of the tunnel; empty if
      *     the other end initiates
@@ -87,8 +96,8 @@ final class PathDiagnoser {
      */
     private record PeerDetails(
             UnreachablePeer unreachable,
-            String localCidr,
-            String remoteCidr,
+            Cidr localCidr,
+            Cidr remoteCidr,
             List<IpAddress> ikeAddresses,
             List<Integer> ports) {
         ProbeTarget probeTarget() {
@@ -139,16 +148,10 @@ final class PathDiagnoser {
                 if (planned.resource() instanceof AllowedPair(var localCidr, var remoteCidr)
                         && localCidr.contains(from)
                         && remoteCidr.contains(to)) {
-                    return new PeerDetails(
-                            unreachable,
-                            localCidr.toString(),
-                            remoteCidr.toString(),
-                            ikeAddresses,
-                            ports);
+                    return new PeerDetails(unreachable, localCidr, remoteCidr, ikeAddresses, ports);
                 }
             }
-            return new PeerDetails(
-                    unreachable, from.toString(), to.toString(), ikeAddresses, ports);
+            return new PeerDetails(unreachable, from.asCidr(), to.asCidr(), ikeAddresses, ports);
         }
 
         /**
@@ -284,16 +287,18 @@ final class PathDiagnoser {
         var probeTarget = problem.probeTarget();
         if (problem.kind() == Kind.DIRECT_PATH) {
             var end = underlayFault(problem, evidence);
-            return end == null ? null : relayedFault(end.message());
+            return end == null
+                    ? null
+                    : new Fault(Step.RELAYED, end.problem().withPrefix(RELAYED + ": "));
         }
         var discovery = evidence.discovery();
         if (problem.kind() == Kind.PING && probeTarget.target().isV6() && discovery != null) {
             return new Fault(
                     Step.FIREWALL,
-                    ("IPv6 neighbour discovery of pods is dropped on this host by"
-                                    + " %s; to allow it, run: nft insert rule %s %s icmpv6 type '{"
-                                    + " nd-neighbor-solicit, nd-neighbor-advert }' accept")
-                            .formatted(discovery, discovery.table(), discovery.chain()));
+                    "IPv6 neighbour discovery of pods is dropped on this host by %s"
+                            .formatted(discovery),
+                    "to allow it, run: nft insert rule %s %s icmpv6 type '{ nd-neighbor-solicit, nd-neighbor-advert }' accept"
+                            .formatted(discovery.table(), discovery.chain()));
         }
         if (problem.isTraceable()) {
             var outbound = probeTarget.outbound();
@@ -301,25 +306,26 @@ final class PathDiagnoser {
             if (!out.seen()) {
                 return new Fault(
                         Step.NODE,
-                        "failed to send probes from %s; run '%s' to see why"
-                                .formatted(probeTarget.from().source(), routeCommand(probeTarget)),
+                        Problem.error(
+                                "failed to send probes from %s"
+                                        .formatted(probeTarget.from().source()),
+                                "run '%s' to see why".formatted(routeCommand(probeTarget))),
                         false);
             }
             if (out.device() != null && out.dropped() == null && problem.isWithinCloud()) {
                 return new Fault(
                         Step.REMOTE,
-                        ("the cloud's own CNI routes packets to the peer through %s,"
-                                        + " but no reply arrives; check that the peer's host is up"
-                                        + " and that the CNI works on both hosts")
-                                .formatted(out.device()));
+                        "the cloud's own CNI routes packets to the peer through %s, but no reply arrives"
+                                .formatted(out.device()),
+                        "check that the peer's host is up and that the CNI works on both hosts");
             }
             if (out.device() != null && !evidence.tunnels().contains(out.device())) {
                 return new Fault(
                         Step.ROUTE,
-                        ("packets to the peer are routed to %s instead of a tunnel,"
-                                        + " by a route or rule that Selvedge does not manage; run 'ip"
-                                        + " rule' and 'ip route get %s' to find it")
-                                .formatted(out.device(), probeTarget.target()));
+                        "packets to the peer are routed to %s instead of a tunnel, by a route or rule that Selvedge does not manage"
+                                .formatted(out.device()),
+                        "run 'ip rule' and 'ip route get %s' to find it"
+                                .formatted(probeTarget.target()));
             }
             if (!out.left() || out.dropped() != null) {
                 return localFault(
@@ -343,16 +349,8 @@ final class PathDiagnoser {
     static Fault protocolFault(Kind lost) {
         return new Fault(
                 Step.REMOTE,
-                ("the peer responds to ping but not to %s; check the firewall and"
-                                + " run selvedge doctor on the peer's host")
-                        .formatted(lost));
-    }
-
-    static Fault relayedFault(String reason) {
-        return new Fault(
-                Step.RELAYED,
-                "traffic uses the relay because the planned direct path is not established: "
-                        + reason);
+                "the peer responds to ping but not to %s".formatted(lost),
+                "check the firewall and run selvedge doctor on the peer's host");
     }
 
     /**
@@ -370,14 +368,14 @@ final class PathDiagnoser {
                         || problem.ikeAddresses().contains(endpoints.from())) {
                     return new Fault(
                             Step.FIREWALL,
-                            ("IKE packets from %s to %s are dropped on this host by"
-                                            + " %s; if this is the peer's traffic, add a rule to that"
-                                            + " chain that accepts %s in both directions")
-                                    .formatted(
-                                            endpoints.from(),
-                                            endpoints.to(),
-                                            dropped.getValue(),
-                                            problem.describePorts()),
+                            Problem.error(
+                                    "IKE packets from %s to %s are dropped on this host by %s"
+                                            .formatted(
+                                                    endpoints.from(),
+                                                    endpoints.to(),
+                                                    dropped.getValue()),
+                                    "if this is the peer's traffic, add a rule to that chain that accepts %s in both directions"
+                                            .formatted(problem.describePorts())),
                             false);
                 }
             }
@@ -390,9 +388,10 @@ final class PathDiagnoser {
             if (!endpoints.isEmpty() && evidence.unroutable().containsAll(endpoints)) {
                 return new Fault(
                         Step.ROUTE,
-                        ("this host has no route to the tunnel endpoint %s;"
-                                        + " configure an address and a default route on its uplink")
-                                .formatted(endpoints.iterator().next()),
+                        Problem.error(
+                                "this host has no route to the tunnel endpoint %s"
+                                        .formatted(endpoints.iterator().next()),
+                                "configure an address and a default route on its uplink"),
                         false);
             }
         }
@@ -400,7 +399,8 @@ final class PathDiagnoser {
             case TUNNEL ->
                     new Fault(
                             Step.TUNNEL,
-                            "no tunnel is established: " + describeIkeStatus(problem, evidence));
+                            describeIkeStatus(problem, evidence)
+                                    .withPrefix("no tunnel is established: "));
             // If the peer initiates the tunnel and this host drops none of its packets, the cause
             // is not visible from here.
             case DIRECT_PATH ->
@@ -410,10 +410,10 @@ final class PathDiagnoser {
             case PING ->
                     new Fault(
                             Step.REMOTE,
-                            "packets leave through the tunnel but no reply arrives: "
-                                    + (problem.ikeAddresses().isEmpty()
-                                            ? "run selvedge doctor on the peer's host"
-                                            : describeIkeStatus(problem, evidence)));
+                            problem.ikeAddresses().isEmpty()
+                                    ? Problem.error(NO_REPLY, ASK_PEER)
+                                    : describeIkeStatus(problem, evidence)
+                                            .withPrefix(NO_REPLY + ": "));
             case TCP, UDP -> protocolFault(problem.kind());
         };
     }
@@ -422,40 +422,44 @@ final class PathDiagnoser {
      * Describes why a direct tunnel cannot be established. The peer is known to be running, because
      * it responds through the relay.
      */
-    private static String describeDirectFailure(PeerDetails problem, Evidence evidence) {
+    private static Problem describeDirectFailure(PeerDetails problem, Evidence evidence) {
         return problem.ports().stream().anyMatch(port -> isOpen(problem, evidence, port))
                 ? describeIkeStatus(problem, evidence)
-                : ("no response from %s; allow %s in the peer's firewall and in the"
-                                + " network between the two nodes")
-                        .formatted(joined(problem.ikeAddresses()), problem.describePorts());
+                : Problem.error(
+                        "no response from %s".formatted(joined(problem.ikeAddresses())),
+                        "allow %s in the peer's firewall and in the network between the two nodes"
+                                .formatted(problem.describePorts()));
     }
 
     private static String joined(Collection<IpAddress> ikeAddresses) {
         return ikeAddresses.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
 
-    private static String describeIkeStatus(PeerDetails problem, Evidence evidence) {
+    private static Problem describeIkeStatus(PeerDetails problem, Evidence evidence) {
         if (problem.ikeAddresses().isEmpty()) {
-            return "no packets have arrived from the peer; it is down or cannot reach this host";
+            return Problem.error(
+                    "no packets have arrived from the peer; it is down or cannot reach this host");
         }
         var addresses = joined(problem.ikeAddresses());
         boolean ikePortOpen = isOpen(problem, evidence, problem.ports().getFirst());
         boolean natPortOpen = isOpen(problem, evidence, problem.ports().getLast());
         if (ikePortOpen && natPortOpen) {
-            return "the IKE daemon at %s responds; run selvedge doctor on the peer's host"
-                    .formatted(addresses);
+            return Problem.error("the IKE daemon at %s responds".formatted(addresses), ASK_PEER);
         }
         return ikePortOpen || natPortOpen
-                ? "UDP port %d at %s responds but port %d does not; allow both ports"
-                        .formatted(
-                                ikePortOpen ? Connection.IKE_PORT : Connection.NAT_PORT,
-                                addresses,
-                                ikePortOpen ? Connection.NAT_PORT : Connection.IKE_PORT)
-                : "no response from %s; the peer is down, or %s %s blocked"
-                        .formatted(
-                                addresses,
-                                problem.describePorts(),
-                                problem.ports().size() == 1 ? "is" : "are");
+                ? Problem.error(
+                        "UDP port %d at %s responds but port %d does not"
+                                .formatted(
+                                        ikePortOpen ? Connection.IKE_PORT : Connection.NAT_PORT,
+                                        addresses,
+                                        ikePortOpen ? Connection.NAT_PORT : Connection.IKE_PORT),
+                        "allow both ports")
+                : Problem.error(
+                        "no response from %s; the peer is down, or %s %s blocked"
+                                .formatted(
+                                        addresses,
+                                        problem.describePorts(),
+                                        problem.ports().size() == 1 ? "is" : "are"));
     }
 
     private static boolean isOpen(PeerDetails problem, Evidence evidence, int port) {
@@ -465,17 +469,13 @@ final class PathDiagnoser {
     }
 
     private Fault localFault(
-            FlowResult trail, String direction, Flow flow, String sender, String receiver)
+            FlowResult trail, String direction, Flow flow, Cidr sender, Cidr receiver)
             throws IOException {
+        var packets = "packets " + direction;
         if (trail.dropped() != null) {
             return new Fault(
                     Step.FIREWALL,
-                    ("packets %s are dropped on this host by %s; to allow them in"
-                                    + " both directions, run: %s")
-                            .formatted(
-                                    direction,
-                                    trail.dropped(),
-                                    trail.dropped().allowCommand(sender, receiver)));
+                    DropExplainer.byRule(packets, trail.dropped(), sender, receiver));
         }
         var connections =
                 host.call(() -> Optional.ofNullable(ConntrackTable.read()))
@@ -483,26 +483,22 @@ final class PathDiagnoser {
         if (connections.isPresent()) {
             return new Fault(
                     Step.NODE,
-                    ("the conntrack table on this host is full (the limit is %d entries), so new"
-                                    + " connections are dropped; increase"
-                                    + " net.netfilter.nf_conntrack_max")
-                            .formatted(connections.get().limit()));
+                    "the conntrack table on this host is full (the limit is %d entries), so new connections are dropped"
+                            .formatted(connections.get().limit()),
+                    "increase net.netfilter.nf_conntrack_max");
         }
-        var legacy = trail.forwarded() ? legacyTables(flow.from().isV6()) : "";
-        if (!legacy.isEmpty()) {
-            return new Fault(
-                    Step.FIREWALL,
-                    ("packets %s are dropped on this host by iptables-legacy (tables"
-                                    + " %s); add an iptables-legacy rule that accepts traffic from %s"
-                                    + " to %s")
-                            .formatted(direction, legacy, sender, receiver));
+        var legacy =
+                trail.forwarded()
+                        ? new DropExplainer(host).explain(packets, null, sender, receiver, true)
+                        : null;
+        if (legacy != null) {
+            return new Fault(Step.FIREWALL, legacy);
         }
         return new Fault(
                 Step.ROUTE,
-                ("this host does not forward packets %s; check 'ip rule', '%s', 'ip"
-                                + " xfrm policy' and the forwarding and rp_filter sysctls of its"
-                                + " interfaces")
-                        .formatted(direction, flow.routeGet(trail.inputDevice())));
+                "this host does not forward packets %s".formatted(direction),
+                "check 'ip rule', '%s', 'ip xfrm policy' and the forwarding and rp_filter sysctls of its interfaces"
+                        .formatted(flow.routeGet(trail.inputDevice())));
     }
 
     /**
@@ -513,16 +509,6 @@ final class PathDiagnoser {
         var line = new ArrayList<>(probeTarget.from().commands().prefix());
         line.add(probeTarget.outbound().routeGet(null));
         return String.join(" ", line);
-    }
-
-    /**
-     * Returns the names of the iptables-legacy tables, which nftables tracing cannot see, or an
-     * empty string if there are none.
-     */
-    private String legacyTables(boolean v6) throws IOException {
-        var names = "/proc/net/%s_tables_names".formatted(v6 ? "ip6" : "ip");
-        var output = host.attempt(Map.of(), "", List.of("cat", names)).stdout();
-        return String.join(", ", output.strip().split("\\s+", -1));
     }
 
     /** Returns the given addresses to which this host has no route. */

@@ -126,10 +126,9 @@ final class PathMtus {
                 ? null
                 : new Fault(
                         Step.MTU,
-                        ("pod packets larger than %d bytes are lost although the"
-                                        + " tunnel supports that size; check the firewalls on this"
-                                        + " host and on the peer's host")
-                                .formatted(mtu));
+                        "pod packets larger than %d bytes are lost although the tunnel supports that size"
+                                .formatted(mtu),
+                        "check the firewalls on this host and on the peer's host");
     }
 
     /** Returns a fault if the path MTU is lower than the tunnel device's MTU, otherwise null. */
@@ -141,6 +140,7 @@ final class PathMtus {
                         Step.MTU,
                         ("the path MTU is only %d bytes; this host rejects larger"
                                         + " packets and clamps the TCP MSS")
-                                .formatted(mtu));
+                                .formatted(mtu),
+                        "");
     }
 }

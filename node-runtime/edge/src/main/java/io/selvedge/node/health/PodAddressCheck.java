@@ -4,6 +4,7 @@ package io.selvedge.node.health;
 
 import io.selvedge.driver.pods.AddressLeases;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Problem;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.Plan;
@@ -18,7 +19,6 @@ import org.jspecify.annotations.Nullable;
  */
 record PodAddressCheck(Path directory, AddressLeases leases, StatusRegistry status)
         implements HostCheck {
-    static final String COMPONENT = "pod-addresses";
 
     private static final String FIX =
             "move pods to other nodes, or give this node a larger pod CIDR";
@@ -29,10 +29,10 @@ record PodAddressCheck(Path directory, AddressLeases leases, StatusRegistry stat
     }
 
     @Override
-    public @Nullable String run(Plan plan) throws IOException {
+    public @Nullable Problem run(Plan plan) throws IOException {
         var planned = plan.cni().firstEntry();
         if (planned == null) {
-            status.warnings().clear(COMPONENT);
+
             return null;
         }
         var network = planned.getValue().resource();
@@ -54,17 +54,15 @@ record PodAddressCheck(Path directory, AddressLeases leases, StatusRegistry stat
             }
         }
         status.setPodAddresses(used, free);
-        status.warnings()
-                .set(
-                        COMPONENT,
-                        free == 0 || 9 * free > used
-                                ? null
-                                : "only %d of %d pod addresses are free; %s"
-                                        .formatted(free, used + free, FIX));
-        return free > 0
+        if (free == 0) {
+            return Problem.error(
+                    "all %d pod addresses are in use, so no further pod can start".formatted(used),
+                    FIX);
+        }
+        return 9 * free > used
                 ? null
-                : "all %d pod addresses are in use, so no further pod can start; %s"
-                        .formatted(used, FIX);
+                : Problem.warning(
+                        "only %d of %d pod addresses are free".formatted(free, used + free), FIX);
     }
 
     /** Returns the number of addresses after the gateway, and before the probe pod if it exists. */

@@ -3,10 +3,12 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.nft.DropExplainer;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
 import io.selvedge.driver.nft.NftStuckFlows;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Problem;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
 import java.util.List;
@@ -39,7 +41,7 @@ final class PodForwardingCheck implements HostCheck {
     private boolean active;
     private long checkedFirewall;
     private long pausedUntil = Long.MIN_VALUE;
-    private @Nullable String fault;
+    private @Nullable Problem fault;
 
     PodForwardingCheck(CommandRunner host, LongSupplier firewall, LongSupplier millis) {
         this.host = host;
@@ -69,13 +71,13 @@ final class PodForwardingCheck implements HostCheck {
     }
 
     @Override
-    public @Nullable String run(Plan plan) throws IOException {
+    public @Nullable Problem run(Plan plan) throws IOException {
         var edges = plan.cloud().connectorsByPrefix().keySet();
         active = !edges.isEmpty();
         return active ? run(edges) : null;
     }
 
-    @Nullable String run(Set<Cidr> edges) throws IOException {
+    @Nullable Problem run(Set<Cidr> edges) throws IOException {
         long revision = firewall.getAsLong();
         var flows = stuck.read(edges).stream().limit(MAX_TRACED_FLOWS).toList();
         if (flows.isEmpty() || revision != checkedFirewall) {
@@ -89,7 +91,7 @@ final class PodForwardingCheck implements HostCheck {
         return fault;
     }
 
-    private @Nullable String trace(List<Flow> flows) throws IOException {
+    private @Nullable Problem trace(List<Flow> flows) throws IOException {
         var results = new NftPacketTracer(host).trace(flows, () -> {});
         for (var flow : flows) {
             var drop = results.of(flow).dropped();
@@ -98,13 +100,12 @@ final class PodForwardingCheck implements HostCheck {
             }
             if (!drop.isManaged()
                     && !POLICY_CHAIN.matcher(drop.table() + " " + drop.chain()).find()) {
-                return ("packets between pods and edges, such as from %s to %s, are dropped on this"
-                                + " host by %s; accept the pod CIDRs in that chain, or run: %s")
-                        .formatted(
-                                flow.from(),
-                                flow.to(),
-                                drop,
-                                drop.allowCommand(flow.from().toString(), flow.to().toString()));
+                return DropExplainer.dropped(
+                        "packets between pods and edges, such as from %s to %s,"
+                                .formatted(flow.from(), flow.to()),
+                        drop,
+                        "accept the pod CIDRs in that chain, or run: "
+                                + drop.allowCommand(flow.from().asCidr(), flow.to().asCidr()));
             }
             pausedUntil = millis.getAsLong() + POLICY_PAUSE_MILLIS;
         }

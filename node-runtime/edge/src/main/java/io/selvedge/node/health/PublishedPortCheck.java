@@ -3,10 +3,12 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.nft.DropExplainer;
 import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.driver.nft.NftBlockedPorts;
 import io.selvedge.driver.nft.NftBlockedPorts.PodPort;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Problem;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -62,12 +64,12 @@ final class PublishedPortCheck implements HostCheck {
     }
 
     @Override
-    public @Nullable String run(Plan plan) throws IOException {
+    public @Nullable Problem run(Plan plan) throws IOException {
         var probe = PlanFacts.probePod(plan);
         return probe == null ? null : run(probe.bridge());
     }
 
-    @Nullable String run(String bridge) throws IOException {
+    @Nullable Problem run(String bridge) throws IOException {
         var ports = new NftBlockedPorts(host, bridge);
         long revision = firewall.getAsLong();
         if (revision != checkedFirewall) {
@@ -101,20 +103,19 @@ final class PublishedPortCheck implements HostCheck {
                         ? "%s -I FORWARD -m conntrack --ctstate DNAT -j ACCEPT"
                                 .formatted(v6 ? "ip6tables-legacy" : "iptables-legacy")
                         : chains.getFirst()
-                                .allowCommand(
-                                        first.pod().toString(), Cidr.of(first.pod(), 0).toString());
-        return ("connections to a hostPort or NodePort (%s) are dropped on this host by %s; accept"
-                        + " connections with the conntrack status DNAT there, or run: %s")
-                .formatted(
-                        listed.stream()
-                                .map(each ->
-                                        "port %d/%s of pod %s"
-                                                .formatted(
-                                                        each.port(),
-                                                        each.protocolName(),
-                                                        each.pod()))
-                                .collect(Collectors.joining(", ")),
-                        String.join(" or ", causes),
-                        fix);
+                                .allowCommand(first.pod().asCidr(), Cidr.of(first.pod(), 0));
+        return DropExplainer.dropped(
+                "connections to a hostPort or NodePort (%s)"
+                        .formatted(
+                                listed.stream()
+                                        .map(each ->
+                                                "port %d/%s of pod %s"
+                                                        .formatted(
+                                                                each.port(),
+                                                                each.protocolName(),
+                                                                each.pod()))
+                                        .collect(Collectors.joining(", "))),
+                String.join(" or ", causes),
+                "accept connections with the conntrack status DNAT there, or run: " + fix);
     }
 }

@@ -3,11 +3,13 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.nft.DropExplainer;
 import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.driver.nft.NftAlarm;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.FlowResult;
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.model.Problem;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
 import java.time.Duration;
@@ -25,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * these drops, because they are not relayed. The trace starts when the {@link NftAlarm#UNRELAYED}
  * alarm fires, and runs for as long as the probes are dropped.
  */
-public record RelayDropTracer(CommandRunner host, ActiveFaults faults) implements Runnable {
+public record RelayDropTracer(CommandRunner host, ActiveProblems problems) implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(RelayDropTracer.class);
     public static final String FAULT_KEY = "relay";
 
@@ -43,22 +45,22 @@ public record RelayDropTracer(CommandRunner host, ActiveFaults faults) implement
         try {
             // Short traces come first, because a fault is raised only when a trace has finished.
             List<FlowResult> stuck = List.of();
-            String message = null;
-            for (int i = 0; i < INITIAL_TRACE_SECONDS.size() && message == null; i++) {
+            Problem fault = null;
+            for (int i = 0; i < INITIAL_TRACE_SECONDS.size() && fault == null; i++) {
                 var before = stuck;
                 stuck = trace(Duration.ofSeconds(INITIAL_TRACE_SECONDS.get(i)));
-                message = describe(stuck, before);
+                fault = describe(stuck, before);
             }
-            while (message != null) {
-                faults.raise(FAULT_KEY, message);
+            while (fault != null) {
+                problems.set(FAULT_KEY, fault);
                 var before = stuck;
                 stuck = trace(FOLLOW_UP_TRACE);
-                message = describe(stuck, before);
+                fault = describe(stuck, before);
             }
         } catch (IOException failed) {
             LOG.atWarn().setCause(failed).log("failed to trace relayed packets");
         } finally {
-            faults.clear(FAULT_KEY);
+            problems.clear(FAULT_KEY);
         }
     }
 
@@ -82,35 +84,36 @@ public record RelayDropTracer(CommandRunner host, ActiveFaults faults) implement
      * show drops by iptables-legacy. They are assumed if flows are stuck in two consecutive traces,
      * because a flow is no longer traced once a packet has passed.
      */
-    private @Nullable String describe(List<FlowResult> stuck, List<FlowResult> before) {
-        var messages = new TreeSet<String>();
+    private @Nullable Problem describe(List<FlowResult> stuck, List<FlowResult> before) {
+        var faults = new TreeSet<Problem>();
         for (var trail : stuck) {
             var drop = trail.dropped();
             if (drop != null && !drop.isManaged()) {
-                messages.add(describe(trail, drop.toString()));
+                faults.add(describe(trail, drop.toString()));
             }
         }
         var untraced = stuck.stream().filter(each -> each.dropped() == null).toList();
-        if (messages.isEmpty()
+        if (faults.isEmpty()
                 && !Collections.disjoint(untraced, before)
                 && (LegacyIptables.mayDrop(host, false) || LegacyIptables.mayDrop(host, true))) {
             untraced.forEach(
-                    trail -> messages.add(describe(trail, "chain FORWARD of iptables-legacy")));
+                    trail -> faults.add(describe(trail, "chain FORWARD of iptables-legacy")));
         }
-        return messages.isEmpty() ? null : messages.first();
+        return faults.isEmpty() ? null : faults.first();
     }
 
-    private static String describe(FlowResult trail, String cause) {
+    private static Problem describe(FlowResult trail, String cause) {
         if (isTunnel(trail.inputDevice()) && isTunnel(trail.device())) {
-            return ("packets relayed between edges are dropped on this host by %s; add a rule to"
-                            + " that chain that accepts packets from interface %s to %2$s")
-                    .formatted(cause, devices(trail));
+            return DropExplainer.dropped(
+                    "packets relayed between edges",
+                    cause,
+                    "add a rule to that chain that accepts packets from interface %s to %1$s"
+                            .formatted(devices(trail)));
         }
-        return ("packets between edges and the pods of other cloud nodes are dropped on this host"
-                        + " by %s; add rules to that chain that accept all packets from and to the"
-                        + " interfaces ipsec*, such as 'iptables -I FORWARD -i ipsec+ -j ACCEPT' and"
-                        + " the same with '-o'")
-                .formatted(cause);
+        return DropExplainer.dropped(
+                "packets between edges and the pods of other cloud nodes",
+                cause,
+                "add rules to that chain that accept all packets from and to the interfaces ipsec*, such as 'iptables -I FORWARD -i ipsec+ -j ACCEPT' and the same with '-o'");
     }
 
     /**

@@ -3,6 +3,7 @@
 package io.selvedge.node.metrics;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.replication.trust.View;
 import io.selvedge.socket.LineServer;
@@ -62,13 +63,14 @@ final class CloudPodListener implements Runnable {
                 server = LineServer.open(local, port, this::accepts, handler);
                 bound = address;
             }
-            statusRegistry.warnings().clear(WARNING_KEY);
+            statusRegistry.problems().clear(WARNING_KEY);
         } catch (IOException failed) {
             statusRegistry
-                    .warnings()
-                    .raise(
+                    .problems()
+                    .set(
                             WARNING_KEY,
-                            "cloud pods cannot read the metrics: " + failed.getMessage());
+                            Problem.warning(
+                                    "cloud pods cannot read the metrics: " + failed.getMessage()));
         }
     }
 

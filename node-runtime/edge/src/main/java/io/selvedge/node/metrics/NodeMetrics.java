@@ -89,7 +89,7 @@ public record NodeMetrics(
         addAll(text, PathHealth.values(), Map.of(statusRegistry.health(), 1L));
         text.family(Metric.READY).add(OwnHealth.of(statusRegistry).health() == PathHealth.HEALTHY);
         text.family(Metric.FAULT);
-        statusRegistry.faults().active().keySet().forEach(part -> text.add(1, part));
+        statusRegistry.problems().faults().keySet().forEach(part -> text.add(1, part));
         text.family(Metric.UPTIME_SECONDS);
         uptimes.get().forEach((name, uptime) -> text.add(uptime.toMillis() / 1e3, name));
     }

@@ -3,7 +3,8 @@
 package io.selvedge.node.paths;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.model.Problem;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.NatTraversalActions;
 import io.selvedge.paths.StunResult;
@@ -22,7 +23,7 @@ public final class HostNatTraversal implements NatTraversal {
 
     private final int stunPort;
     private final Consumer<StunResult> onStunResult;
-    private final ActiveFaults faults;
+    private final ActiveProblems problems;
     private final StunServer stun;
     private final Map<IkeEndpoint, TcpEncapClient> tcpClients = new HashMap<>();
     private @Nullable NatTraversalSocket natSocket;
@@ -35,12 +36,13 @@ public final class HostNatTraversal implements NatTraversal {
      *
      * @param stunPort the STUN port, which is the same on all nodes of a fabric
      * @param onStunResult receives STUN results; may be called from any thread
-     * @param faults receives a fault for each port that cannot be opened
+     * @param problems receives a fault for each port that cannot be opened
      */
-    public HostNatTraversal(int stunPort, Consumer<StunResult> onStunResult, ActiveFaults faults) {
+    public HostNatTraversal(
+            int stunPort, Consumer<StunResult> onStunResult, ActiveProblems problems) {
         this.stunPort = stunPort;
         this.onStunResult = onStunResult;
-        this.faults = faults;
+        this.problems = problems;
         this.stun = new StunServer(stunPort);
     }
 
@@ -75,14 +77,16 @@ public final class HostNatTraversal implements NatTraversal {
     private void attempt(String faultKey, String portDescription, int port, SocketAction action) {
         try {
             action.run();
-            faults.clear(faultKey);
+            problems.clear(faultKey);
         } catch (IOException failed) {
-            faults.raise(
+            problems.set(
                     faultKey,
-                    "failed to open %s: %s; stop the process that is using the port"
-                            .formatted(
-                                    portDescription.replace("%d", Integer.toString(port)),
-                                    failed.getMessage()));
+                    Problem.error(
+                            "failed to open %s: %s"
+                                    .formatted(
+                                            portDescription.replace("%d", Integer.toString(port)),
+                                            failed.getMessage()),
+                            "stop the process that is using the port"));
         }
     }
 

@@ -12,6 +12,7 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.timer.AdaptiveTicker;
@@ -19,6 +20,7 @@ import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -228,11 +230,17 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
         boolean succeeded = true;
         try {
             controller.reconcile();
-            statusRegistry.faults().clear("paths");
+            statusRegistry.problems().clear("paths");
         } catch (IOException failed) {
             succeeded = false;
             LOG.debug("failed to reconcile paths; retrying in one second", failed);
-            statusRegistry.faults().raise("paths", failed.getMessage());
+            statusRegistry
+                    .problems()
+                    .set(
+                            "paths",
+                            Problem.error(
+                                    Objects.requireNonNullElse(
+                                            failed.getMessage(), failed.toString())));
         }
         var paths = controller.paths();
         long established =

@@ -13,6 +13,7 @@ import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.driver.AttachmentSource;
 import io.selvedge.driver.PodSource;
 import io.selvedge.driver.PolicyTable;
+import io.selvedge.model.Problem;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.services.PodWatch;
@@ -190,8 +191,10 @@ public final class PolicyActor extends AbstractBehavior<PolicyActor.Command> {
     private Behavior<Command> onFailure() {
         deps.statusRegistry().heartbeats().markIdle(PolicyController.COMPONENT);
         deps.statusRegistry()
-                .faults()
-                .raise(PolicyController.COMPONENT, "internal error, see the node's log");
+                .problems()
+                .set(
+                        PolicyController.COMPONENT,
+                        Problem.error("internal error", "see the node's log"));
         return stop();
     }
 

@@ -10,6 +10,7 @@ import io.selvedge.model.EnumNames;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PodIdentity;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
@@ -117,7 +118,7 @@ public final class PolicyController {
     private List<RunningPod> runningPods = List.of();
     private @Nullable PodAddresses published;
     private Mode mode = Mode.WAITING;
-    private @Nullable String problem;
+    private @Nullable Problem problem;
     private @Nullable String error;
     private @Nullable Conflist conflist;
 
@@ -596,34 +597,27 @@ public final class PolicyController {
         status.publish(
                 new PolicyState(mode, policies, attachments, closed, labels, isolated, errors));
         // A host that lacks a kernel feature is faulty only if a policy selects one of its pods.
-        var fault =
-                error != null
-                        ? error
-                        : mode == Mode.CLOSED && !closed.isEmpty()
-                                ? mode.description()
-                                : isolated > 0 ? problem : null;
-        if (fault == null) {
-            status.faults().clear(COMPONENT);
-        } else {
-            status.faults().raise(COMPONENT, fault);
+        var reported =
+                isolated > 0 || problem == null
+                        ? problem
+                        : problem.withSeverity(Problem.Severity.WARNING);
+        if (error != null) {
+            reported = Problem.error(error);
+        } else if (mode == Mode.CLOSED && !closed.isEmpty()) {
+            reported = Problem.error(mode.description());
         }
-        if (problem == null || problem.equals(fault)) {
-            status.warnings().clear(COMPONENT);
-        } else {
-            status.warnings().raise(COMPONENT, problem);
-        }
+        status.problems().set(COMPONENT, reported);
         var unidentified = new TreeSet<>(tracker.unidentifiedFor(UNIDENTIFIED_MILLIS, now));
         if (!filtering || unidentified.isEmpty()) {
-            status.warnings().clear(PORTS_WARNING);
+            status.problems().clear(PORTS_WARNING);
         } else {
-            status.warnings()
-                    .raise(
+            status.problems()
+                    .set(
                             PORTS_WARNING,
-                            ("the bridge ports %s are closed because their pods are unknown;"
-                                            + " if this persists after the pods have started,"
-                                            + " set cni.bin-dir to the container runtime's plugin"
-                                            + " directory, and restart those pods")
-                                    .formatted(String.join(", ", unidentified)));
+                            Problem.warning(
+                                    "the bridge ports %s are closed because their pods are unknown"
+                                            .formatted(String.join(", ", unidentified)),
+                                    "if this persists after the pods have started, set cni.bin-dir to the container runtime's plugin directory, and restart those pods"));
         }
     }
 

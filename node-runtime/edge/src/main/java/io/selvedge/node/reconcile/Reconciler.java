@@ -2,7 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.reconcile;
 
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.model.Problem;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.Heartbeats;
 import io.selvedge.plan.HostResource;
@@ -42,8 +43,7 @@ public final class Reconciler {
 
     private final List<ReconcileStage<?>> stages;
     private final DriverOperationCounter ledger;
-    private final ActiveFaults faults;
-    private final ActiveFaults warnings;
+    private final ActiveProblems problems;
     private final Heartbeats heartbeats;
     private final InstantSource clock;
 
@@ -56,15 +56,13 @@ public final class Reconciler {
     public Reconciler(
             List<ReconcileStage<?>> stages,
             DriverOperationCounter ledger,
-            ActiveFaults faults,
-            ActiveFaults warnings,
+            ActiveProblems problems,
             Heartbeats heartbeats,
             InstantSource clock) {
         this.heartbeats = heartbeats;
         this.stages = List.copyOf(stages);
         this.ledger = ledger;
-        this.faults = faults;
-        this.warnings = warnings;
+        this.problems = problems;
         this.clock = clock;
         this.stages.forEach(stage -> ledger.register(stage.driver().name()));
     }
@@ -102,23 +100,18 @@ public final class Reconciler {
         heartbeats.beat("machine");
         try {
             applyStage(stage, plan, drift);
-            var conflict = stage.driver().findConflict();
-            if (conflict == null) {
-                faults.clear(stage.name());
-            } else {
-                faults.raise(stage.name(), conflict);
-            }
+            problems.set(stage.name(), stage.driver().findConflict());
             return null;
         } catch (IOException failed) {
             var message = String.valueOf(failed.getMessage());
-            faults.raise(stage.name(), message);
+            problems.set(stage.name(), Problem.error(message));
             return message;
         } catch (RuntimeException bug) {
             LOG.atError()
                     .setCause(bug)
                     .log("unexpected exception in reconcile stage {}", stage.name());
             var message = "internal error, see the node's log: " + bug;
-            faults.raise(stage.name(), message);
+            problems.set(stage.name(), Problem.error(message));
             return message;
         } finally {
             heartbeats.markIdle("machine");
@@ -165,12 +158,14 @@ public final class Reconciler {
         }
         var last = recent.isEmpty() ? "" : recent.getLast().resource();
         long count = recent.stream().filter(each -> each.resource().equals(last)).count();
-        warnings.set(
+        problems.set(
                 stage + "-repairs",
                 count < REPAIRS_BEFORE_WARNING
                         ? null
-                        : "another program keeps changing '%s', which Selvedge then restores; find that program, and exclude the resource from it"
-                                .formatted(last));
+                        : Problem.warning(
+                                "another program keeps changing '%s', which Selvedge then restores"
+                                        .formatted(last),
+                                "find that program, and exclude the resource from it"));
     }
 
     private static <R extends HostResource> String cause(HostResourceDiff<R> diff, Plan plan) {

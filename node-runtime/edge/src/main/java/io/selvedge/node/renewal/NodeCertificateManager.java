@@ -6,8 +6,9 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.SecretFile;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.pki.Certificates;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.TlsIdentity;
@@ -44,14 +45,14 @@ public final class NodeCertificateManager {
 
     private final Path enrollment;
     private final Predicate<RecordPublicKey> isAuthority;
-    private final ActiveFaults faults;
+    private final ActiveProblems problems;
     private CompletableFuture<Void> nextCheck = new CompletableFuture<>();
 
     public NodeCertificateManager(
-            Path enrollment, Predicate<RecordPublicKey> isAuthority, ActiveFaults faults) {
+            Path enrollment, Predicate<RecordPublicKey> isAuthority, ActiveProblems problems) {
         this.enrollment = enrollment;
         this.isAuthority = isAuthority;
-        this.faults = faults;
+        this.problems = problems;
     }
 
     /**
@@ -106,21 +107,22 @@ public final class NodeCertificateManager {
             var expiresAt = Certificates.fromPem(SecretFile.text(file)).getNotAfter().toInstant();
             var left = Duration.between(Instant.now(), expiresAt);
             if (left.isPositive()) {
-                faults.clear(COMPONENT);
+                problems.clear(COMPONENT);
                 delay = left.compareTo(delay) < 0 ? left : delay;
             } else {
-                faults.raise(
+                problems.set(
                         COMPONENT,
-                        ("this node's certificate expired at %s: tunnels are not"
-                                        + " affected, and the certificate is renewed as soon as the"
-                                        + " authority can reach the node; if the authority can reach"
-                                        + " it, check this host's clock")
-                                .formatted(expiresAt));
+                        Problem.error(
+                                "this node's certificate expired at %s: tunnels are not affected, and the certificate is renewed as soon as the authority can reach the node"
+                                        .formatted(expiresAt),
+                                "if the authority can reach it, check this host's clock"));
             }
         } catch (IOException | IllegalArgumentException damaged) {
-            faults.raise(
+            problems.set(
                     COMPONENT,
-                    "cannot read %s (%s): delete the file".formatted(file, damaged.getMessage()));
+                    Problem.error(
+                            "cannot read %s (%s)".formatted(file, damaged.getMessage()),
+                            "delete the file"));
         }
         nextCheck =
                 CompletableFuture.runAsync(

@@ -4,8 +4,9 @@ package io.selvedge.node.replication;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.node.report.DatagramTransport;
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.socket.DatagramListener;
 import java.io.IOException;
@@ -35,7 +36,7 @@ public final class GossipSocket implements DatagramTransport {
     private final InetSocketAddress localAddress;
     private final String name;
     private final BiConsumer<IpAddress, Bytes> received;
-    private final ActiveFaults faults;
+    private final ActiveProblems problems;
     private volatile @Nullable DatagramChannel channel;
     private boolean closed;
 
@@ -43,11 +44,11 @@ public final class GossipSocket implements DatagramTransport {
             InetSocketAddress localAddress,
             String name,
             BiConsumer<IpAddress, Bytes> received,
-            ActiveFaults faults) {
+            ActiveProblems problems) {
         this.localAddress = localAddress;
         this.name = name;
         this.received = received;
-        this.faults = faults;
+        this.problems = problems;
     }
 
     /**
@@ -63,9 +64,9 @@ public final class GossipSocket implements DatagramTransport {
             int port,
             String name,
             BiConsumer<IpAddress, Bytes> received,
-            ActiveFaults faults) {
+            ActiveProblems problems) {
         var address = new InetSocketAddress(localAddress.toInetAddress(), port);
-        var socket = new GossipSocket(address, name, received, faults);
+        var socket = new GossipSocket(address, name, received, problems);
         if (!socket.bind()) {
             socket.bindInBackground();
         }
@@ -113,17 +114,18 @@ public final class GossipSocket implements DatagramTransport {
                             received.accept(
                                     IpAddress.of(from.getAddress().getAddress()), datagram));
             channel = opened;
-            faults.clear(name);
+            problems.clear(name);
             return true;
         } catch (IOException bindFailed) {
-            faults.raise(
+            problems.set(
                     name,
-                    ("cannot bind UDP port %d on %s: %s; stop the program that uses"
-                                    + " the port (find it with 'ss -lunp')")
-                            .formatted(
-                                    localAddress.getPort(),
-                                    localAddress.getAddress().getHostAddress(),
-                                    bindFailed.getMessage()));
+                    Problem.error(
+                            "cannot bind UDP port %d on %s: %s"
+                                    .formatted(
+                                            localAddress.getPort(),
+                                            localAddress.getAddress().getHostAddress(),
+                                            bindFailed.getMessage()),
+                            "stop the program that uses the port (find it with 'ss -lunp')"));
             return false;
         }
     }
@@ -150,7 +152,7 @@ public final class GossipSocket implements DatagramTransport {
     @Override
     public synchronized void close() throws IOException {
         closed = true;
-        faults.clear(name);
+        problems.clear(name);
         if (channel != null) {
             channel.close();
         }

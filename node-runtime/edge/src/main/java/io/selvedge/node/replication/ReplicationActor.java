@@ -15,6 +15,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
@@ -394,7 +395,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                                                     from, datagram, MonotonicClock.nowMillis()));
                                 }
                             },
-                            statusRegistry.faults());
+                            statusRegistry.problems());
         }
         return this;
     }
@@ -440,7 +441,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                                 queue.add(cluster, new RemoteIncoming(from, datagram));
                             }
                         },
-                        statusRegistry.faults());
+                        statusRegistry.problems());
     }
 
     private static Cidr controlCidrOf(IpAddress address) {
@@ -518,11 +519,12 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
             }
         } catch (IOException full) {
             statusRegistry
-                    .faults()
-                    .raise(
+                    .problems()
+                    .set(
                             "records",
-                            "failed to write records to disk; free up disk space: "
-                                    + full.getMessage());
+                            Problem.error(
+                                    "failed to write records to disk: " + full.getMessage(),
+                                    "free up disk space"));
             throw full;
         }
         return this;
@@ -535,7 +537,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                 case ReplicaEffect.Store(var records) -> {
                     file.append(records);
                     debouncer.stored(records.size(), MonotonicClock.nowMillis());
-                    statusRegistry.faults().clear("records");
+                    statusRegistry.problems().clear("records");
                 }
                 case ReplicaEffect.Delete(var records) -> file.drop(records);
                 case ReplicaEffect.Send(var to, var datagram) -> send(socket, to, datagram);

@@ -3,6 +3,7 @@
 package io.selvedge.node.report;
 
 import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.Problem;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -22,7 +23,7 @@ final class ClockSkewCheck {
 
     private boolean hasCloudTime;
     private Duration reportedSkew = Duration.ZERO;
-    private @Nullable String fault;
+    private @Nullable Problem fault;
 
     /**
      * Creates a check that starts from the last known timestamp.
@@ -44,7 +45,7 @@ final class ClockSkewCheck {
      * Returns a fault message if the host's clock is wrong, or null otherwise. The message stays
      * the same until the clock is changed again.
      */
-    @Nullable String fault(Instant clock, long millis) {
+    @Nullable Problem fault(Instant clock, long millis) {
         var time = Instant.ofEpochMilli(offsetMillis + millis);
         var skew = Duration.between(time, clock);
         if (skew.abs().compareTo(MAX_SKEW) <= 0 || (!hasCloudTime && skew.isPositive())) {
@@ -52,12 +53,12 @@ final class ClockSkewCheck {
         } else if (fault == null || skew.minus(reportedSkew).abs().compareTo(MAX_SKEW) > 0) {
             reportedSkew = skew;
             fault =
-                    ("this host's clock showed %s when the fabric's time was about"
-                                    + " %s: set the clock if it is wrong; tunnels do not depend on"
-                                    + " it, but the timestamps of reported events do")
-                            .formatted(
-                                    clock.truncatedTo(ChronoUnit.SECONDS),
-                                    time.truncatedTo(ChronoUnit.SECONDS));
+                    Problem.error(
+                            "this host's clock showed %s when the fabric's time was about %s"
+                                    .formatted(
+                                            clock.truncatedTo(ChronoUnit.SECONDS),
+                                            time.truncatedTo(ChronoUnit.SECONDS)),
+                            "set the clock if it is wrong; tunnels do not depend on it, but the timestamps of reported events do");
         }
         return fault;
     }

@@ -15,6 +15,7 @@ import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.disk.FileStorage;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.StatusRegistry;
@@ -142,7 +143,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
                         deps.settings());
         this.skewCheck = new ClockSkewCheck(outbox.time(), nowMillis());
         if (found.corrupt()) {
-            deps.statusRegistry().faults().raise(OUTBOX, CORRUPT_MESSAGE);
+            deps.statusRegistry().problems().set(OUTBOX, Problem.error(CORRUPT_MESSAGE));
         }
         outbox.add(HealthChange.started(), now());
         var sink = deps.sink();
@@ -299,16 +300,17 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
             file.write(outbox.pending());
             outbox.written();
             failure = null;
-            deps.statusRegistry().faults().clear("reports-disk");
-            deps.statusRegistry().faults().clear(OUTBOX);
+            deps.statusRegistry().problems().clear("reports-disk");
+            deps.statusRegistry().problems().clear(OUTBOX);
         } catch (IOException failed) {
             failure = String.valueOf(failed.getMessage());
             deps.statusRegistry()
-                    .faults()
-                    .raise(
+                    .problems()
+                    .set(
                             "reports-disk",
-                            "failed to write reports to disk, so their delivery is delayed: "
-                                    + failure);
+                            Problem.error(
+                                    "failed to write reports to disk, so their delivery is delayed: "
+                                            + failure));
             diskRetryTicks = DISK_RETRY_TICKS;
         }
     }
@@ -331,12 +333,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     }
 
     private void compareClocks() {
-        var fault = skewCheck.fault(now(), nowMillis());
-        if (fault == null) {
-            deps.statusRegistry().faults().clear(CLOCK);
-        } else {
-            deps.statusRegistry().faults().raise(CLOCK, fault);
-        }
+        deps.statusRegistry().problems().set(CLOCK, skewCheck.fault(now(), nowMillis()));
     }
 
     private void publishStatus() {

@@ -2,7 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.services;
 
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.model.Problem;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.plan.service.ServicePlanner.HealthCheck;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
@@ -41,13 +42,13 @@ final class HealthCheckServer implements AutoCloseable {
     private static final int READ_TIMEOUT_MILLIS = 5_000;
     private static final long ACCEPT_RETRY_NANOS = 100_000_000;
 
-    private final ActiveFaults warnings;
+    private final ActiveProblems problems;
     private final Map<Integer, ServerSocket> listeners = new HashMap<>();
     private final Deque<Socket> connections = new ArrayDeque<>();
     private volatile Map<Integer, HealthCheck> checks = Map.of();
 
-    HealthCheckServer(ActiveFaults warnings) {
-        this.warnings = warnings;
+    HealthCheckServer(ActiveProblems problems) {
+        this.problems = problems;
     }
 
     /** Opens and closes ports to match the checks. A port that is in use is retried next time. */
@@ -63,7 +64,7 @@ final class HealthCheckServer implements AutoCloseable {
             }
         });
         listeners.keySet().retainAll(checks.keySet());
-        String failure = null;
+        Problem failure = null;
         for (var check : desired) {
             try {
                 if (!listeners.containsKey(check.port())) {
@@ -73,16 +74,14 @@ final class HealthCheckServer implements AutoCloseable {
                 }
             } catch (IOException inUse) {
                 failure =
-                        ("failed to open healthCheckNodePort %d of Service %s (%s): stop the"
-                                        + " program that uses this port, such as kube-proxy")
-                                .formatted(check.port(), check.service(), inUse.getMessage());
+                        Problem.warning(
+                                "failed to open healthCheckNodePort %d of Service %s (%s)"
+                                        .formatted(
+                                                check.port(), check.service(), inUse.getMessage()),
+                                "stop the program that uses this port, such as kube-proxy");
             }
         }
-        if (failure == null) {
-            warnings.clear(COMPONENT);
-        } else {
-            warnings.raise(COMPONENT, failure);
-        }
+        problems.set(COMPONENT, failure);
     }
 
     private void accept(ServerSocket listener) {

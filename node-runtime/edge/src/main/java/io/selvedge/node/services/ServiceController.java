@@ -8,6 +8,7 @@ import io.selvedge.model.Backoff;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PeerLatencies;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeEffect;
@@ -48,6 +49,8 @@ import org.slf4j.LoggerFactory;
 public final class ServiceController {
     /** The component name under which service faults and operations are reported. */
     public static final String COMPONENT = "services";
+
+    public static final String PROXY_WARNING = "kube-proxy";
 
     /** The component name of the warning about Services that do not fully work on this node. */
     private static final String UNSERVED = "service-addresses";
@@ -197,12 +200,9 @@ public final class ServiceController {
         locality = locality == null ? null : locality.withExports(now.exports());
         long due = Math.min(links.due(millis), reconcileRules(now.services(), locality, millis));
         due = Math.min(due, exporter.due());
-        var warning = frontends == null ? null : frontends.warning();
-        if (warning == null) {
-            deps.statusRegistry().warnings().clear(UNSERVED);
-        } else {
-            deps.statusRegistry().warnings().raise(UNSERVED, warning);
-        }
+        deps.statusRegistry()
+                .problems()
+                .set(UNSERVED, frontends == null ? null : frontends.warning());
         if (locality != null) {
             due =
                     Math.min(
@@ -247,12 +247,15 @@ public final class ServiceController {
                 checkForConflict(millis);
             }
             backoff = backoff.reset();
-            deps.statusRegistry().faults().clear(COMPONENT);
+            deps.statusRegistry().problems().clear(COMPONENT);
             return conflictCheckAt > millis ? conflictCheckAt : millis + CONFLICT_CHECK_MILLIS;
         } catch (IOException failed) {
             deps.statusRegistry()
-                    .faults()
-                    .raise(COMPONENT, "failed to apply the service rules: " + failed.getMessage());
+                    .problems()
+                    .set(
+                            COMPONENT,
+                            Problem.error(
+                                    "failed to apply the service rules: " + failed.getMessage()));
             rulesState = RulesState.UNKNOWN;
             retryAt = millis + backoff.pause().toMillis();
             backoff = backoff.doubled();
@@ -264,7 +267,7 @@ public final class ServiceController {
         frontends = null;
         if (rulesState != RulesState.REMOVED) {
             recordOperations(deps.table().remove(), "no service rules are needed");
-            deps.statusRegistry().warnings().clear(COMPONENT);
+            deps.statusRegistry().problems().clear(PROXY_WARNING);
             rulesState = RulesState.REMOVED;
         }
     }
@@ -319,12 +322,7 @@ public final class ServiceController {
     private void checkForConflict(long millis) throws IOException {
         if (millis >= conflictCheckAt) {
             conflictCheckAt = millis + CONFLICT_CHECK_MILLIS;
-            var conflict = deps.table().conflictingProxy();
-            if (conflict == null) {
-                deps.statusRegistry().warnings().clear(COMPONENT);
-            } else {
-                deps.statusRegistry().warnings().raise(COMPONENT, conflict);
-            }
+            deps.statusRegistry().problems().set(PROXY_WARNING, deps.table().conflictingProxy());
         }
     }
 
@@ -334,12 +332,7 @@ public final class ServiceController {
         if (parts != null) {
             deps.core().accept(new NodeInput.LocalExportsChanged(parts));
         }
-        var warning = exporter.warning();
-        if (warning == null) {
-            deps.statusRegistry().warnings().clear(UNEXPORTED);
-        } else {
-            deps.statusRegistry().warnings().raise(UNEXPORTED, warning);
-        }
+        deps.statusRegistry().problems().set(UNEXPORTED, exporter.warning());
     }
 
     private long publishPods(

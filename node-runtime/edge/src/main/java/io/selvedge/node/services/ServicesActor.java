@@ -12,6 +12,7 @@ import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.driver.PodSource;
 import io.selvedge.driver.ServiceTable;
+import io.selvedge.model.Problem;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.DriverOperationCounter;
@@ -91,7 +92,7 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
         super(context);
         this.timers = timers;
         this.deps = deps;
-        this.healthChecks = new HealthCheckServer(deps.statusRegistry().warnings());
+        this.healthChecks = new HealthCheckServer(deps.statusRegistry().problems());
         var self = context.getSelf();
         this.podListener = pods -> self.tell(new PodsChanged(pods));
         this.table =
@@ -171,8 +172,10 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
     private Behavior<Command> onFailure() {
         deps.statusRegistry().heartbeats().markIdle(ServiceController.COMPONENT);
         deps.statusRegistry()
-                .faults()
-                .raise(ServiceController.COMPONENT, "internal error, see the node's log");
+                .problems()
+                .set(
+                        ServiceController.COMPONENT,
+                        Problem.error("internal error", "see the node's log"));
         return stop();
     }
 

@@ -3,6 +3,7 @@
 package io.selvedge.node.status;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Problem;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.trust.View;
 import java.util.SortedMap;
@@ -15,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * Raises and clears the faults for problems that prevent a node from applying its records: no valid
  * plan, overlapping networks, or missing IPv6 support.
  */
-public record ConfigFaults(ActiveFaults faults) {
+public record ConfigFaults(ActiveProblems problems) {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigFaults.class);
 
     /**
@@ -24,18 +25,19 @@ public record ConfigFaults(ActiveFaults faults) {
      */
     public void checkPlan(@Nullable RuntimeException cause) {
         if (cause == null) {
-            faults.clear("plan");
+            problems.clear("plan");
         } else {
             LOG.atError()
                     .setCause(cause)
                     .log(
                             "failed to compute a plan (this node's desired network configuration) from"
                                     + " the current records");
-            faults.raise(
+            problems.set(
                     "plan",
-                    "cannot compute a plan from the current records, so the previous plan (this"
-                            + " node's desired network configuration) stays in effect: "
-                            + cause);
+                    Problem.error(
+                            "cannot compute a plan from the current records, so the previous plan (this"
+                                    + " node's desired network configuration) stays in effect: "
+                                    + cause));
         }
     }
 
@@ -47,20 +49,19 @@ public record ConfigFaults(ActiveFaults faults) {
      */
     public void checkUnderlay(SortedMap<Cidr, Cidr> prefixes) {
         if (prefixes.isEmpty()) {
-            faults.clear("underlay");
+            problems.clear("underlay");
             return;
         }
         var overlaps =
                 prefixes.entrySet().stream()
                         .map(each -> each.getKey() + " overlaps " + each.getValue())
                         .collect(Collectors.joining(", "));
-        faults.raise(
+        problems.set(
                 "underlay",
-                ("this host's network overlaps the fabric's address range (%s), so"
-                                + " fabric nodes or the pods of other clusters in that range are"
-                                + " unreachable from here: renumber one of the networks, or choose"
-                                + " a different fabricCIDR when you create the fabric")
-                        .formatted(overlaps));
+                Problem.error(
+                        "this host's network overlaps the fabric's address range (%s), so fabric nodes or the pods of other clusters in that range are unreachable from here"
+                                .formatted(overlaps),
+                        "renumber one of the networks, or choose a different fabricCIDR when you create the fabric"));
     }
 
     /**
@@ -73,13 +74,13 @@ public record ConfigFaults(ActiveFaults faults) {
                 && view.settings() != null
                 && own.payload().fabricAddress().isV6()
                 && plan.ownAddress() == null) {
-            faults.raise(
+            problems.set(
                     "address",
-                    "IPv6 is disabled on this host, but the fabric uses IPv6 node"
-                            + " addresses (fabricCIDR): enable it with 'sysctl -w"
-                            + " net.ipv6.conf.all.disable_ipv6=0' and restart the node");
+                    Problem.error(
+                            "IPv6 is disabled on this host, but the fabric uses IPv6 node addresses (fabricCIDR)",
+                            "enable it with 'sysctl -w net.ipv6.conf.all.disable_ipv6=0' and restart the node"));
         } else {
-            faults.clear("address");
+            problems.clear("address");
         }
     }
 }

@@ -142,7 +142,7 @@ public final class FlightRecorder {
                     millis.getAsLong(),
                     "probes: "
                             + lower(health.health())
-                            + (fault == null ? "" : "; " + fault.message()));
+                            + (fault == null ? "" : "; " + fault.text()));
             if (before != null
                     && before.health() != PathHealth.DOWN
                     && before.health() != PathHealth.UNKNOWN

@@ -3,6 +3,7 @@
 package io.selvedge.node.status;
 
 import io.selvedge.model.HealthChange;
+import io.selvedge.model.Problem;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
@@ -11,16 +12,15 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
  * The health of a node itself, which excludes problems that its peers cause. It determines the
  * node's readiness.
  *
- * @param problems one message for each problem; empty if the node is healthy
+ * @param problems empty if the node is healthy
  */
-public record OwnHealth(PathHealth health, Reason reason, List<String> problems) {
+public record OwnHealth(PathHealth health, Reason reason, List<Problem> problems) {
     /**
      * The fault of a cloud agent that reaches no edge. It does not affect the agent's own health,
      * because the cause may be on the connector or on the edges.
@@ -29,6 +29,8 @@ public record OwnHealth(PathHealth health, Reason reason, List<String> problems)
 
     private static final OwnHealth HEALTHY =
             new OwnHealth(PathHealth.HEALTHY, Reason.NONE, List.of());
+    private static final String ISOLATED_MESSAGE =
+            "the node reaches no connector and no other site";
     private static final int MAX_SUMMARY_LENGTH = 220;
     private static final int MAX_SUMMARY_PROBLEMS = 3;
 
@@ -56,16 +58,19 @@ public record OwnHealth(PathHealth health, Reason reason, List<String> problems)
     public static OwnHealth of(StatusRegistry status) {
         var host = status.host();
         var plan = host.plan();
-        var faults = new TreeMap<>(status.faults().active());
-        var edgesFault = faults.remove(EDGES_FAULT);
-        var problems = new ArrayList<String>();
-        faults.forEach((part, message) -> problems.add(part + ": " + message));
+        var edgesFault = status.problems().get(EDGES_FAULT);
+        var problems = new ArrayList<Problem>();
+        for (var each : status.problems().all()) {
+            if (each.isError() && !each.code().equals(EDGES_FAULT)) {
+                problems.add(each.withPrefix(each.code() + ": "));
+            }
+        }
         if (plan == null) {
-            problems.addFirst("no plan has been applied to the host yet");
+            problems.addFirst(Problem.error("no plan has been applied to the host yet"));
             return new OwnHealth(PathHealth.UNKNOWN, Reason.STARTING, problems);
         }
         if (!host.fullyApplied() && problems.isEmpty()) {
-            problems.add("the plan is only partly applied to the host");
+            problems.add(Problem.error("the plan is only partly applied to the host"));
         }
         var tunnels = status.tunnels().health();
         var paths = status.paths().peers();
@@ -83,7 +88,7 @@ public record OwnHealth(PathHealth health, Reason reason, List<String> problems)
         // On a connector, every peer is of the kind CONNECTOR.
         boolean disconnected =
                 !connectors.isEmpty() && connectors.stream().noneMatch(OwnHealth::passesTraffic);
-        var blocked = blockedTraffic(tunnels.values(), faults.values(), disconnected);
+        var blocked = blockedTraffic(tunnels.values(), disconnected);
         if (!blocked.isEmpty() || !problems.isEmpty()) {
             problems.addAll(blocked);
             boolean down =
@@ -100,47 +105,49 @@ public record OwnHealth(PathHealth health, Reason reason, List<String> problems)
                 connectors.stream().filter(each -> each.health() == PathHealth.DOWN).findFirst();
         if (isolated && failed.isPresent()) {
             var fault = failed.get().fault();
-            var cause = edgesFault != null || fault == null ? edgesFault : fault.message();
+            var cause = edgesFault != null || fault == null ? edgesFault : fault.problem();
             return new OwnHealth(
                     PathHealth.DOWN,
                     Reason.ISOLATED,
                     List.of(
-                            "the node reaches no connector and no other site"
-                                    + (cause == null ? "" : ": " + cause)));
+                            cause == null
+                                    ? Problem.error(ISOLATED_MESSAGE)
+                                    : cause.withPrefix(ISOLATED_MESSAGE + ": ")));
         }
         return isolated || (tunnels.isEmpty() && !plan.peers().isEmpty())
                 ? new OwnHealth(
                         PathHealth.UNKNOWN,
                         Reason.STARTING,
-                        List.of("there are no probe results yet"))
+                        List.of(Problem.error("there are no probe results yet")))
                 : HEALTHY;
     }
 
     /**
-     * Returns one message for each cause on this host that stops traffic to peers. Causes that are
+     * Returns one problem for each cause on this host that stops traffic to peers. Causes that are
      * already listed as a fault are omitted.
      *
      * @param disconnected whether no tunnel to or from a connector works; an uncertain cause on
      *     this host, such as dropped IKE packets from an unknown sender, is then accepted
      */
-    private static List<String> blockedTraffic(
-            Collection<PeerHealth> tunnels, Collection<String> faults, boolean disconnected) {
-        var byCause = new LinkedHashMap<String, List<String>>();
+    private static List<Problem> blockedTraffic(
+            Collection<PeerHealth> tunnels, boolean disconnected) {
+        var byCause = new LinkedHashMap<String, List<Problem>>();
         for (var tunnel : tunnels) {
             var fault = tunnel.fault();
             if (fault != null
                     && isStoppedHere(tunnel)
                     && (fault.own() || (disconnected && tunnel.health() == PathHealth.DOWN))
-                    && faults.stream().noneMatch(each -> fault.message().contains(": " + each))) {
-                // The fix after the semicolon differs for each peer.
-                byCause.computeIfAbsent(fault.message().split("; ", 2)[0], _ -> new ArrayList<>())
-                        .add(fault.message());
+                    && fault.problem().code().isEmpty()) {
+                byCause.computeIfAbsent(fault.problem().message(), _ -> new ArrayList<>())
+                        .add(fault.problem());
             }
         }
         return byCause.values().stream()
-                .map(messages ->
-                        "on %d of %d tunnels, %s"
-                                .formatted(messages.size(), tunnels.size(), messages.getFirst()))
+                .map(same ->
+                        same.getFirst()
+                                .withPrefix(
+                                        "on %d of %d tunnels, "
+                                                .formatted(same.size(), tunnels.size())))
                 .toList();
     }
 
@@ -166,7 +173,9 @@ public record OwnHealth(PathHealth health, Reason reason, List<String> problems)
         int listed = Math.min(problems.size(), MAX_SUMMARY_PROBLEMS);
         return problems.stream()
                         .limit(listed)
-                        .map(each -> HealthChange.shorten(each, MAX_SUMMARY_LENGTH / listed - 4))
+                        .map(each ->
+                                HealthChange.shorten(
+                                        each.toString(), MAX_SUMMARY_LENGTH / listed - 4))
                         .collect(Collectors.joining("; "))
                 + (problems.size() > listed ? "; %d more".formatted(problems.size() - listed) : "");
     }

@@ -7,6 +7,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Scope;
 import io.selvedge.paths.ClusterPath;
 import io.selvedge.paths.HealthProbeHistory;
@@ -77,7 +78,7 @@ public final class StatusRegistry {
 
     /**
      * The plan of the last reconcile pass, and whether it was applied completely. {@link
-     * ActiveFaults} describe the stages that failed.
+     * ActiveProblems} describe the stages that failed.
      *
      * @param plan the plan, or null before the first pass
      */
@@ -161,8 +162,8 @@ public final class StatusRegistry {
             @Nullable ServiceDnsSnapshot inputs) {}
 
     /**
-     * The key in {@link #faults()} of the fault that is raised when this node is no longer admitted
-     * to the fabric, because it was revoked or removed.
+     * The key in {@link #problems()} of the fault that is raised when this node is no longer
+     * admitted to the fabric, because it was revoked or removed.
      */
     public static final String GRANT_FAULT = "grant";
 
@@ -175,8 +176,7 @@ public final class StatusRegistry {
     private final FlightRecorder flightRecorder = new FlightRecorder(MonotonicClock::nowMillis);
     private final FloodDetector floodDetector = new FloodDetector(this::rateClassOf);
     private final Map<String, Runnable> changeListeners = new ConcurrentSkipListMap<>();
-    private final ActiveFaults faults = new ActiveFaults();
-    private final ActiveFaults warnings = new ActiveFaults();
+    private final ActiveProblems problems = new ActiveProblems();
     private final Heartbeats heartbeats = new Heartbeats(System::nanoTime);
     private final ChangeLatencies changeLatencies =
             new ChangeLatencies(() -> health() == PathHealth.HEALTHY);
@@ -210,17 +210,9 @@ public final class StatusRegistry {
         return flightRecorder;
     }
 
-    /** Returns the node's active faults, which any component may raise or clear. */
-    public ActiveFaults faults() {
-        return faults;
-    }
-
-    /**
-     * Returns the node's warnings, which users should see but which do not affect the node's
-     * health.
-     */
-    public ActiveFaults warnings() {
-        return warnings;
+    /** Returns the node's faults and warnings, which any component may set or clear. */
+    public ActiveProblems problems() {
+        return problems;
     }
 
     /** Returns the latest inputs for resolving Services, or null before the node has any. */
@@ -429,13 +421,13 @@ public final class StatusRegistry {
     public void publish(ViewAndPlan snapshot) {
         viewAndPlan = snapshot;
         if (snapshot.plan().ownAddress() == null) {
-            faults.raise(
+            problems.set(
                     GRANT_FAULT,
-                    "this host no longer has a grant (the record that admits it to the fabric):"
-                            + " its keys were revoked, or its Node was removed from the"
-                            + " manifests; to join again, use new keys and a new invitation");
+                    Problem.error(
+                            "this host no longer has a grant (the record that admits it to the fabric): its keys were revoked, or its Node was removed from the manifests",
+                            "to join again, use new keys and a new invitation"));
         } else {
-            faults.clear(GRANT_FAULT);
+            problems.clear(GRANT_FAULT);
         }
         notifyIfApplied();
     }
@@ -544,7 +536,7 @@ public final class StatusRegistry {
         if (peerHealth.contains(PathHealth.UNKNOWN) && !peerHealth.contains(PathHealth.DOWN)) {
             return PathHealth.UNKNOWN;
         }
-        boolean faultFree = host.fullyApplied() && faults.active().isEmpty();
+        boolean faultFree = host.fullyApplied() && problems.faults().isEmpty();
         return faultFree && peerHealth.stream().allMatch(PathHealth.HEALTHY::equals)
                 ? PathHealth.HEALTHY
                 : PathHealth.DEGRADED;

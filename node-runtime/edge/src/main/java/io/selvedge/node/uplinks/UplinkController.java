@@ -6,6 +6,7 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.node.paths.IkeProber;
 import io.selvedge.node.paths.PodActivity;
 import io.selvedge.node.paths.UdpIkeProber;
@@ -214,14 +215,16 @@ public final class UplinkController implements AutoCloseable {
             for (var meter : meters.values()) {
                 meter.update(LocalDate.now(ZoneOffset.UTC));
             }
-            statusRegistry.warnings().clear("meters");
+            statusRegistry.problems().clear("meters");
         } catch (IOException failed) {
             scanSchedule.failed();
             statusRegistry
-                    .warnings()
-                    .raise(
+                    .problems()
+                    .set(
                             "meters",
-                            "failed to read the uplinks or to save their data usage: " + failed);
+                            Problem.warning(
+                                    "failed to read the uplinks or to save their data usage: "
+                                            + failed));
         }
     }
 
@@ -383,30 +386,32 @@ public final class UplinkController implements AutoCloseable {
                         .collect(Collectors.joining(", "));
         if (chosen == null) {
             statusRegistry
-                    .faults()
-                    .raise(
+                    .problems()
+                    .set(
                             FAULT_KEY,
-                            problems
-                                    + (exhausted
-                                            ? "; tunnels cannot leave the site until another"
-                                                    + " uplink is available, the data budget resets, or"
-                                                    + " the budget in selvedge.node.uplinks is increased"
-                                            : "; falling back to the host's own routes; check"
-                                                    + " selvedge.node.uplinks"));
-        } else {
-            statusRegistry.faults().clear(FAULT_KEY);
-            saveChoice(chosen);
+                            exhausted
+                                    ? Problem.error(
+                                            problems
+                                                    + "; tunnels cannot leave the site until another uplink is available or the data budget resets",
+                                            "increase the budget in selvedge.node.uplinks")
+                                    : Problem.error(
+                                            problems + "; falling back to the host's own routes",
+                                            "check selvedge.node.uplinks"));
+            return;
         }
-        if (chosen == null || problems.isEmpty()) {
-            statusRegistry.warnings().clear(FAULT_KEY);
+        saveChoice(chosen);
+        if (problems.isEmpty()) {
+            statusRegistry.problems().clear(FAULT_KEY);
         } else {
             var suffix =
                     areConnectorsUnhealthy() ? ", but no connector responds on that uplink" : "";
             statusRegistry
-                    .warnings()
-                    .raise(
+                    .problems()
+                    .set(
                             FAULT_KEY,
-                            "%s; tunnels use %s%s".formatted(problems, chosen.device(), suffix));
+                            Problem.warning(
+                                    "%s; tunnels use %s%s"
+                                            .formatted(problems, chosen.device(), suffix)));
         }
     }
 

@@ -88,21 +88,6 @@ class CulpritFinderTest {
         assertThat(unhealthy()).containsExactly("c");
     }
 
-    @Test
-    void namesReplicationFaultOfNodeThatCannotReply() {
-        var warning = "\"warnings\":[\"peer-replication: e2 reports: x | e3 reports: ts-input\"]";
-        var blocked = NodeCheckResult.unresponsive("e3", "timeout");
-        results.put("e3", blocked);
-        reply("e1", warning);
-        assertThat(new CulpritFinder(results.values(), Set.of("c")).verdict(blocked))
-                .as("the warning of an edge is not trusted")
-                .isEqualTo(NodeCheckResult.Verdict.UNKNOWN);
-        reply("c", warning);
-        assertThat(new CulpritFinder(results.values(), Set.of("c")).verdict(blocked).cause())
-                .isEqualTo("replication: ts-input");
-        assertThat(unhealthy()).containsExactly("e3");
-    }
-
     private void reply(String node, String fields) {
         var json = "{\"ownHealth\":\"healthy\",\"reason\":\"none\",%s}".formatted(fields);
         results.put(node, NodeCheckResult.of(node, UntrustedReply.parse(json)));

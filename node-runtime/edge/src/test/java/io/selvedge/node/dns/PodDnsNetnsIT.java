@@ -15,7 +15,7 @@ import io.selvedge.driver.nft.service.DnsNatTable;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.plan.service.PodDnsPath;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
@@ -161,7 +161,7 @@ class PodDnsNetnsIT {
             textBlock =
 """
 nft 'table inet fw { chain in { type filter hook input priority 0; meta l4proto udp reject; }; }'   | chain in of table inet fw
-nft 'table ip6 fw { chain out { type filter hook output priority 0; tcp sport 53 drop; }; }'        | responses are dropped by chain out
+nft 'table ip6 fw { chain out { type filter hook output priority 0; tcp sport 53 drop; }; }'        | responses are dropped on this host by chain out
 iptables -P INPUT DROP                                                                              | chain INPUT of table ip filter (its policy)
 iptables -A INPUT -p tcp -j REJECT                                                                  | queries to TCP port 53
 iptables-legacy -P INPUT DROP                                                                       | iptables-legacy, most likely in chain INPUT
@@ -197,20 +197,20 @@ ip address del 169.254.25.10/32 dev lo                                          
 
     @Test
     void repairsRulesAndReportsFaultUntilQueriesAreAnswered() {
-        var faults = new ActiveFaults();
+        var problems = new ActiveProblems();
         node.exec("iptables -P INPUT DROP");
         var timeout = Duration.ofMillis(300);
         try (var monitor =
-                new PodDnsMonitor(node.commands(), probePod, faults, () -> 0, timeout, timeout)) {
+                new PodDnsMonitor(node.commands(), probePod, problems, () -> 0, timeout, timeout)) {
             monitor.setListening(true);
             monitor.update(PATH);
             assertThat(monitor.check()).startsWith("pods get no answer");
             await().atMost(TIMEOUT)
-                    .until(() -> faults.active().containsKey(PodDnsMonitor.PATH_FAULT));
+                    .until(() -> problems.faults().containsKey(PodDnsMonitor.PATH_FAULT));
 
             node.exec("nft flush ruleset");
             monitor.onTableChange();
-            await().atMost(TIMEOUT).until(() -> faults.active().isEmpty());
+            await().atMost(TIMEOUT).until(() -> problems.faults().isEmpty());
             assertThat(monitor.check()).isNull();
         }
     }
@@ -261,6 +261,6 @@ ip address del 169.254.25.10/32 dev lo                                          
 
     private String diagnose() throws IOException {
         var failure = probe.firstFailure(PATH, QUERY_TIMEOUT);
-        return failure == null ? "" : probe.diagnose(PATH, failure);
+        return failure == null ? "" : probe.diagnose(PATH, failure).toString();
     }
 }

@@ -26,6 +26,7 @@ class ApiServerCheckTest {
             assertThat(ApiServerCheck.check(Map.of(SERVER, port), GATEWAYS)).isNull();
         }
         assertThat(ApiServerCheck.check(Map.of(SERVER, port), GATEWAYS))
+                .asString()
                 .contains("127.0.0.1 port " + port, "kubernetes.default");
         assertThat(ApiServerCheck.check(Map.of(SERVER, port), List.of(IpAddress.parse("fd44::1"))))
                 .isNull();

@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -132,11 +133,13 @@ class CniChecksTest {
                         .formatted(Files.readString(confDir.resolve(CniDriver.FILE)));
         var file =
                 Files.writeString(confDir.resolve("00-multus.conf"), config.replaceAll("\\s", ""));
-        assertThat(onEdge.run(plan)).contains("Multus queries the API server");
+        assertThat(onEdge.run(plan)).asString().contains("Multus queries the API server");
         assertThat(inCloud.run(plan)).isNull();
 
         Files.writeString(file, config.replace("cni0", "old0"));
-        assertThat(inCloud.run(plan)).contains("00-multus.conf contains an outdated copy");
+        assertThat(inCloud.run(plan))
+                .asString()
+                .contains("00-multus.conf contains an outdated copy");
     }
 
     @ParameterizedTest
@@ -151,9 +154,9 @@ class CniChecksTest {
         var status = new StatusRegistry();
         var leases = new AddressLeases(directory, List.of(), root.resolve("results"));
 
-        assertThat(new PodAddressCheck(directory, leases, status).run(plan) != null)
-                .isEqualTo(used == 252);
-        assertThat(status.warnings().active().containsKey("pod-addresses")).isEqualTo(warns);
+        var problem = new PodAddressCheck(directory, leases, status).run(plan);
+        assertThat(problem != null && problem.isError()).isEqualTo(used == 252);
+        assertThat(problem != null && !problem.isError()).isEqualTo(warns);
         assertThat(status.podAddresses())
                 .isEqualTo(Map.of("used", (long) used, "free", 252L - used));
     }
@@ -200,6 +203,7 @@ class CniChecksTest {
     }
 
     private @Nullable String check(NodeSettings settings) throws IOException {
-        return new CniRuntimeCheck(settings, settings.services().runtimes()).run(plan);
+        return Objects.toString(
+                new CniRuntimeCheck(settings, settings.services().runtimes()).run(plan), null);
     }
 }

@@ -8,6 +8,7 @@ import io.selvedge.driver.ip.ConntrackTable;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -37,6 +38,6 @@ class ConntrackCheckTest {
 
     private @Nullable String run(long entries, long limit) throws IOException {
         table = new ConntrackTable(entries, limit);
-        return check.run(plan);
+        return Objects.toString(check.run(plan), null);
     }
 }

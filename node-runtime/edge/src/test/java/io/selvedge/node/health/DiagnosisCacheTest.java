@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
 import io.selvedge.node.health.UnreachablePeer.Kind;
 import io.selvedge.paths.PeerHealth.Fault;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.Test;
  * diagnosis is discarded when the peer responds.
  */
 class DiagnosisCacheTest {
-    private static final Fault FIREWALL = new Fault(Step.FIREWALL, "chain FORWARD");
+    private static final Fault FIREWALL = new Fault(Step.FIREWALL, Problem.error("chain FORWARD"));
     private final DiagnosisCache cache = new DiagnosisCache();
 
     private static UnreachablePeer unreachable(String peer, Kind kind) {

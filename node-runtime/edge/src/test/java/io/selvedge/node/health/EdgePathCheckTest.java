@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.memory.MemoryPinger;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.FlannelFabric;
@@ -14,7 +15,6 @@ import io.selvedge.plan.Plan;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,45 +30,37 @@ class EdgePathCheckTest {
     private final String runningEdge = Fabrics.fabricAddress(3).toString();
 
     /** Runs the check on a network in which the given addresses respond. */
-    private @Nullable String check(Plan plan, @Nullable String connectorFault, String responding)
-            throws IOException {
+    private @Nullable Problem check(Plan plan, String responding) throws IOException {
         var status = new StatusRegistry();
         status.publish(new StatusRegistry.ViewAndPlan(view, plan));
         var pinger = new MemoryPinger();
         Stream.of(responding.split(" ", -1))
                 .filter(each -> !each.isEmpty())
                 .forEach(each -> pinger.responding().add(IpAddress.parse(each)));
-        return new EdgePathCheck(pinger, status, () -> Optional.ofNullable(connectorFault), () -> 0)
-                .run(plan);
+        return new EdgePathCheck(pinger, status, () -> 0).run(plan);
     }
 
     @Test
     void acceptsEdgesThatAreSwitchedOff() throws IOException {
-        assertThat(check(routed, null, "")).isNull();
-        assertThat(check(routed, null, "10.0.3.254")).isNull();
+        assertThat(check(routed, "")).isNull();
+        assertThat(check(routed, "10.0.3.254")).isNull();
     }
 
     @Test
     void acceptsEdgeThatDoesNotForwardToItsPods() throws IOException {
-        assertThat(check(routed, null, runningEdge + " 10.0.3.1")).isNull();
+        assertThat(check(routed, runningEdge + " 10.0.3.1")).isNull();
     }
 
     @Test
     void reportsRunningEdgeWhosePodNetworkIsUnreachable() throws IOException {
-        assertThat(check(routed, null, runningEdge)).contains("10.0.3.0/24", "flannel.1");
-    }
-
-    @Test
-    void reportsFaultOfConnectorOnlyIfNoEdgeResponds() throws IOException {
-        assertThat(check(routed, "chain FORWARD", "")).contains("chain FORWARD");
-        assertThat(check(routed, "chain FORWARD", "10.0.2.254")).isNull();
+        assertThat(check(routed, runningEdge)).asString().contains("10.0.3.0/24", "flannel.1");
     }
 
     @Test
     void repeatsProbesQuicklyOnlyForAWhile() throws IOException {
         var status = new StatusRegistry();
         status.publish(new StatusRegistry.ViewAndPlan(view, routed));
-        var check = new EdgePathCheck(new MemoryPinger(), status, Optional::empty, () -> 0);
+        var check = new EdgePathCheck(new MemoryPinger(), status, () -> 0);
         var intervals = new ArrayList<Long>();
         for (int i = 0; i < 4; i++) {
             assertThat(check.run(routed)).isNull();
@@ -79,6 +71,8 @@ class EdgePathCheckTest {
 
     @Test
     void reportsMissingNextHop() throws IOException {
-        assertThat(check(planned, null, "10.0.2.254")).contains("no working next hop", "10.0.0.1");
+        assertThat(check(planned, "10.0.2.254"))
+                .asString()
+                .contains("no working next hop", "10.0.0.1");
     }
 }

@@ -4,7 +4,8 @@ package io.selvedge.node.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.model.Problem;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.FlannelFabric;
 import io.selvedge.plan.Plan;
@@ -15,13 +16,12 @@ import org.junit.jupiter.api.Test;
 /** Tests when a host check runs and when its result becomes a fault. */
 class HostCheckRunnerTest {
 
-    private final ActiveFaults faults = new ActiveFaults();
-    private final ActiveFaults warnings = new ActiveFaults();
+    private final ActiveProblems problems = new ActiveProblems();
     private final Plan plan = Fabrics.plan(1, FlannelFabric.view(1));
     private long now = 1_000_000;
     private int input;
     private int runs;
-    private @Nullable String result;
+    private @Nullable Problem result;
     private boolean failing;
     private boolean intended;
 
@@ -40,7 +40,7 @@ class HostCheckRunnerTest {
                         }
 
                         @Override
-                        public @Nullable String run(Plan current) throws IOException {
+                        public @Nullable Problem run(Plan current) throws IOException {
                             runs++;
                             if (failing) {
                                 throw new IOException("timed out");
@@ -48,8 +48,7 @@ class HostCheckRunnerTest {
                             return result;
                         }
                     },
-                    faults,
-                    warnings,
+                    problems,
                     Runnable::run,
                     () -> now);
 
@@ -73,43 +72,43 @@ class HostCheckRunnerTest {
 
     @Test
     void raisesOnlyConfirmedFaultsAndRetainsThemIfRunFails() {
-        result = "blocked";
+        result = Problem.error("blocked");
         advance(1);
         result = null;
         advance(5);
-        assertThat(faults.active()).as("the fault was seen only once").isEmpty();
+        assertThat(problems.faults()).as("the fault was seen only once").isEmpty();
 
-        result = "blocked";
+        result = Problem.error("blocked");
         input++;
         advance(3);
-        assertThat(faults.active()).containsEntry("part", "blocked");
+        assertThat(problems.faults()).containsEntry("part", "blocked");
         failing = true;
         advance(31);
-        assertThat(faults.active()).containsKey("part");
+        assertThat(problems.faults()).containsKey("part");
         failing = false;
         result = null;
         advance(5);
-        assertThat(faults.active()).isEmpty();
+        assertThat(problems.all()).isEmpty();
     }
 
     @Test
     void warnsWhileCheckCannotRun() {
         failing = true;
         advance(2);
-        assertThat(warnings.active()).isEmpty();
+        assertThat(problems.all()).isEmpty();
         advance(28);
-        assertThat(warnings.active().get("part-check")).contains("timed out");
+        assertThat(problems.get("part-check")).asString().contains("timed out");
         failing = false;
         advance(30);
-        assertThat(warnings.active()).isEmpty();
+        assertThat(problems.all()).isEmpty();
     }
 
     @Test
     void explainsHowToAcceptDeliberatePolicy() {
         intended = true;
-        result = "blocked; run: a; b";
+        result = Problem.error("blocked", "run: a; b");
         advance(4);
-        assertThat(faults.active().get("part"))
+        assertThat(problems.faults().get("part"))
                 .isEqualTo("blocked (if this is intended, add part to disabled-checks); run: a; b");
     }
 }

@@ -10,6 +10,7 @@ import io.selvedge.driver.testing.EchoServer;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.plan.IpResource;
@@ -69,7 +70,7 @@ class HostChecksNetnsIT {
         router.close();
     }
 
-    private @Nullable String egress() throws IOException {
+    private @Nullable Problem egress() throws IOException {
         return new EgressCheck(node.commands(), pod.commands(), changes::get, changes::get)
                 .run(PROBE, Set.of(Cidr.parse("10.244.0.0/16")));
     }
@@ -78,8 +79,8 @@ class HostChecksNetnsIT {
         node.commands().run("", "bash", "-ec", script);
     }
 
-    private void runFix(@Nullable String fault) throws IOException {
-        shell(Objects.requireNonNull(fault).split("run: ", 2)[1]);
+    private void runFix(@Nullable Problem fault) throws IOException {
+        shell(Objects.requireNonNull(fault).fix().split("run: ", 2)[1]);
     }
 
     @Test
@@ -111,7 +112,7 @@ class HostChecksNetnsIT {
     void reportsBlockedEgressWithWorkingFix(String change, String cause) throws IOException {
         shell(change);
         var fault = egress();
-        assertThat(fault).contains(cause);
+        assertThat(fault).asString().contains(cause);
         runFix(fault);
         assertThat(egress()).isNull();
     }
@@ -152,12 +153,12 @@ class HostChecksNetnsIT {
                 "nft -f -",
                 "table ip seen { chain in { type filter hook prerouting priority 0; counter drop; }; }");
         node.exec("iptables -t raw -A PREROUTING -i cni0 -j NOTRACK");
-        assertThat(egress()).contains("not masqueraded");
+        assertThat(egress()).asString().contains("not masqueraded");
         assertThat(router.exec("nft list table ip seen"))
                 .as("no packet leaves the host with a pod's address")
                 .contains("packets 0 ");
         node.exec("ip rule add iif cni0 prohibit");
-        assertThat(egress()).contains("does not route the packets of pods");
+        assertThat(egress()).asString().contains("does not route the packets of pods");
     }
 
     @Test
@@ -176,7 +177,9 @@ class HostChecksNetnsIT {
         assertThat(check.run("cni0")).as("other connections to the port have passed").isNull();
         changes.incrementAndGet();
         var fault = check.run("cni0");
-        assertThat(fault).contains("port 80/tcp of pod 10.244.1.254", "FORWARD of table ip filter");
+        assertThat(fault)
+                .asString()
+                .contains("port 80/tcp of pod 10.244.1.254", "FORWARD of table ip filter");
 
         runFix(fault);
         changes.incrementAndGet();
@@ -197,7 +200,7 @@ class HostChecksNetnsIT {
         startGossip();
         shell(change);
         var fault = gossip();
-        assertThat(fault).contains(cause);
+        assertThat(fault).asString().contains(cause);
         runFix(fault);
         assertThat(gossip()).isNull();
     }
@@ -206,7 +209,7 @@ class HostChecksNetnsIT {
     void reportsRoutingTableThatDivertsGossip() throws IOException {
         startGossip();
         shell("ip route add 100.64.0.0/10 dev eth0 table 52; ip rule add priority 100 lookup 52");
-        assertThat(gossip()).contains("table 52 routes fabric addresses to eth0");
+        assertThat(gossip()).asString().contains("table 52 routes fabric addresses to eth0");
     }
 
     @ParameterizedTest
@@ -231,7 +234,8 @@ class HostChecksNetnsIT {
         shell("iptables -F; iptables -A FORWARD %s -j DROP".formatted(match));
         changes.incrementAndGet();
         assertThat(pod.succeeds(once)).isFalse();
-        await().untilAsserted(() -> assertThat(check.run(edges)).contains("chain FORWARD"));
+        await().untilAsserted(
+                        () -> assertThat(check.run(edges)).asString().contains("chain FORWARD"));
         runFix(check.run(edges));
         assertThat(pod.succeeds(once)).isTrue();
         assertThat(check.run(edges)).isNull();
@@ -249,7 +253,7 @@ class HostChecksNetnsIT {
         }
     }
 
-    private @Nullable String gossip() throws IOException {
+    private @Nullable Problem gossip() throws IOException {
         return new GossipCheck(node.commands(), new StatusRegistry(), changes::get, changes::get)
                 .run(OWN, Cidr.parse("100.71.0.0/16"), 7946, List.of(PEER));
     }

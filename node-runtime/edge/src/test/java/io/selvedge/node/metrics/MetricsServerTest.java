@@ -4,6 +4,7 @@ package io.selvedge.node.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.Problem;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
@@ -81,9 +82,9 @@ class MetricsServerTest {
                         "edge2",
                         PathHealth.DOWN,
                         1,
-                        new Fault(Step.ROUTE, "no route"),
+                        new Fault(Step.ROUTE, Problem.error("no route")),
                         PathQuality.UNKNOWN));
-        statusRegistry.faults().raise("ipsec", "its daemon does not start");
+        statusRegistry.problems().set("ipsec", Problem.error("its daemon does not start"));
         assertThat(get("/readyz").statusCode()).isEqualTo(503);
         assertThat(get("/readyz").body())
                 .isEqualTo("down\nipsec: its daemon does not start\non 1 of 1 tunnels, no route\n");
@@ -92,7 +93,7 @@ class MetricsServerTest {
     @Test
     void truncatesLongListOfFaults() throws IOException, InterruptedException {
         for (int i = 0; i < 1_000; i++) {
-            statusRegistry.faults().raise("part" + i, "why");
+            statusRegistry.problems().set("part" + i, Problem.error("why"));
         }
         assertThat(get("/readyz").body()).endsWith("\nand 981 more\n").hasLineCount(22);
     }

@@ -17,6 +17,7 @@ import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.node.paths.IcmpProber.Purpose;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.DnsServerState;
@@ -177,7 +178,7 @@ class NodeMetricsTest {
 
     @Test
     void escapesLabelValues() {
-        statusRegistry.faults().raise("a\"} 1\nb\\", "why");
+        statusRegistry.problems().set("a\"} 1\nb\\", Problem.error("why"));
         assertThat(scrape(Map::of).family(Metric.FAULT).samples())
                 .containsOnlyKeys("part=\"a\\\"} 1\\nb\\\\\"");
     }
@@ -269,7 +270,7 @@ class NodeMetricsTest {
                 new StatusRegistry.Reports(
                         new Outbox.Status(2, 300, Instant.EPOCH, 1, 17, 0), null));
         statusRegistry.registerQueue("gossip", () -> new QueueStats(0, 5));
-        statusRegistry.faults().raise("ipsec", "its daemon does not start");
+        statusRegistry.problems().set("ipsec", Problem.error("its daemon does not start"));
         statusRegistry.changeLatencies().planned(0);
         statusRegistry.changeLatencies().passStarted();
         statusRegistry.changeLatencies().passSucceeded(500_000_000);

@@ -91,13 +91,13 @@ class PolicyControllerTest {
         attach(WEB);
         advance(60_000);
         assertThat(isOpen(WEB)).isFalse();
-        assertThat(status.faults().active()).containsKey("policy");
+        assertThat(status.problems().faults()).containsKey("policy");
 
         snapshot = complete;
         updating = false;
         deliver();
         assertThat(isOpen(WEB)).isTrue();
-        assertThat(status.faults().active()).isEmpty();
+        assertThat(status.problems().all()).isEmpty();
     }
 
     @Test
@@ -343,13 +343,13 @@ class PolicyControllerTest {
         attach(DB);
         assertThat(isOpen(DB)).isFalse();
         assertThat(bridge.acknowledged()).isEmpty();
-        assertThat(status.faults().active()).containsKey("policy");
+        assertThat(status.problems().faults()).containsKey("policy");
         assertThat(status.policyState().errors()).isEqualTo(1);
 
         advance(1_000);
         assertThat(isOpen(DB)).isTrue();
         assertThat(bridge.acknowledged()).containsExactly("veth1");
-        assertThat(status.faults().active()).isEmpty();
+        assertThat(status.problems().all()).isEmpty();
     }
 
     @Test
@@ -372,12 +372,12 @@ class PolicyControllerTest {
         controller.portsChanged();
         reconcile();
         advance(20_000);
-        assertThat(status.warnings().active().get("policy-ports")).contains("veth2", "bin-dir");
+        assertThat(status.problems().get("policy-ports")).asString().contains("veth2", "bin-dir");
 
         bridge.attach(WEB);
         advance(5_000);
         assertThat(isOpen(WEB)).isTrue();
-        assertThat(status.warnings().active()).isEmpty();
+        assertThat(status.problems().all()).isEmpty();
     }
 
     @Test

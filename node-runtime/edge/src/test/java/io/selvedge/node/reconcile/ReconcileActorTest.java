@@ -55,10 +55,10 @@ class ReconcileActorTest {
         var actor = spawn();
         actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
         core.expectMessage(new NodeInput.ReconcileFailed());
-        assertThat(statusRegistry.faults().active().get("routes")).contains("apply again");
+        assertThat(statusRegistry.problems().faults().get("routes")).contains("apply again");
         actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
         core.expectMessage(new NodeInput.PlanApplied(plan));
-        assertThat(statusRegistry.faults().active()).isEmpty();
+        assertThat(statusRegistry.problems().all()).isEmpty();
     }
 
     @Test
@@ -98,8 +98,7 @@ class ReconcileActorTest {
                 new Reconciler(
                         List.of(stage),
                         new DriverOperationCounter(),
-                        statusRegistry.faults(),
-                        statusRegistry.warnings(),
+                        statusRegistry.problems(),
                         statusRegistry.heartbeats(),
                         InstantSource.system());
         var behavior = ReconcileActor.create(reconciler, statusRegistry, core.ref()::tell);

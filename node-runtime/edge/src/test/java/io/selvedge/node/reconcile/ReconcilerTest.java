@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.driver.memory.MemoryDriver;
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.Heartbeats;
 import io.selvedge.node.testing.SmallFabric;
@@ -33,8 +33,7 @@ class ReconcilerTest {
     private final MemoryDriver<FilterResource> nft = new MemoryDriver<>("nft");
     private final MemoryDriver<Conflist> cni = new MemoryDriver<>("cni");
     private final DriverOperationCounter ledger = new DriverOperationCounter();
-    private final ActiveFaults faults = new ActiveFaults();
-    private final ActiveFaults warnings = new ActiveFaults();
+    private final ActiveProblems problems = new ActiveProblems();
     private final AtomicLong nanos = new AtomicLong();
     private final Heartbeats heartbeats = new Heartbeats(nanos::get);
     private final Plan plan = new SmallFabric("127.0.81.0/24", 2).plan(1);
@@ -45,8 +44,7 @@ class ReconcilerTest {
                             ReconcileStage.protective("filter", nft, Plan::filter),
                             ReconcileStage.dependent("cni", cni, Plan::cni)),
                     ledger,
-                    faults,
-                    warnings,
+                    problems,
                     heartbeats,
                     () -> Instant.EPOCH.plusNanos(nanos.get()));
 
@@ -80,7 +78,7 @@ class ReconcilerTest {
         assertThatThrownBy(() -> reconciler.reconcile(plan, false)).isInstanceOf(IOException.class);
         assertThat(nft.observe()).isEqualTo(plan.filter().keySet());
         assertThat(cni.observe()).isEmpty();
-        assertThat(faults.active()).containsOnlyKeys("routes");
+        assertThat(problems.faults()).containsOnlyKeys("routes");
     }
 
     @Test
@@ -99,13 +97,12 @@ class ReconcilerTest {
                                         }),
                                 ReconcileStage.dependent("cni", cni, Plan::cni)),
                         ledger,
-                        faults,
-                        warnings,
+                        problems,
                         heartbeats,
                         InstantSource.fixed(Instant.EPOCH));
         assertThat(both.reconcile(plan, false)).isFalse();
         assertThat(cni.observe()).isNotEmpty();
-        assertThat(faults.active()).containsOnlyKeys("broken", "bug");
+        assertThat(problems.faults()).containsOnlyKeys("broken", "bug");
     }
 
     @Test
@@ -124,8 +121,7 @@ class ReconcilerTest {
                                             return desired.cni();
                                         })),
                         ledger,
-                        faults,
-                        warnings,
+                        problems,
                         heartbeats,
                         InstantSource.fixed(Instant.EPOCH));
         assertThat(hanging.reconcile(plan, false)).isTrue();
@@ -148,19 +144,16 @@ class ReconcilerTest {
     void warnsWhileOneResourceIsRepairedFrequently(int seconds, boolean warns) throws IOException {
         reconciler.reconcile(plan, false);
         for (int repairs = 0; repairs < 5; repairs++) {
-            assertThat(warnings.active()).isEmpty();
+            assertThat(problems.all()).isEmpty();
             nanos.addAndGet(Duration.ofSeconds(seconds).toNanos());
             ip.drift("unreachable 10.244.0.0/16");
             reconciler.reconcile(plan, true);
         }
-        assertThat(
-                        warnings.active()
-                                .toString()
-                                .contains("keeps changing 'unreachable 10.244.0.0/16'"))
+        assertThat(problems.all().toString().contains("keeps changing 'unreachable 10.244.0.0/16'"))
                 .isEqualTo(warns);
         nanos.addAndGet(Duration.ofMinutes(6).toNanos());
         reconciler.reconcile(plan, true);
-        assertThat(warnings.active()).isEmpty();
+        assertThat(problems.all()).isEmpty();
     }
 
     @Test

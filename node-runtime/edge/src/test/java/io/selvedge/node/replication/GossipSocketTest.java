@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.node.status.ActiveProblems;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -27,7 +27,7 @@ class GossipSocketTest {
                         46_311,
                         "test-gossip",
                         (_, it) -> received.add(it),
-                        new ActiveFaults())) {
+                        new ActiveProblems())) {
             Thread.currentThread().interrupt();
             socket.send(OWN, HELLO);
             assertThat(Thread.interrupted()).isTrue();
@@ -41,18 +41,19 @@ class GossipSocketTest {
     @Test
     void reportsPortInUseAndBindsOnceItIsFree() throws IOException {
         var received = new LinkedBlockingQueue<Bytes>();
-        var faults = new ActiveFaults();
+        var problems = new ActiveProblems();
         var conflictingSocket = new DatagramSocket(0, OWN.toInetAddress());
         int port = conflictingSocket.getLocalPort();
         try (var socket =
-                GossipSocket.open(OWN, port, "test-gossip", (_, it) -> received.add(it), faults)) {
+                GossipSocket.open(
+                        OWN, port, "test-gossip", (_, it) -> received.add(it), problems)) {
             try (conflictingSocket) {
-                assertThat(faults.active().get("test-gossip")).contains("UDP port " + port);
+                assertThat(problems.faults().get("test-gossip")).contains("UDP port " + port);
             }
 
             await().until(() -> {
                 socket.send(OWN, HELLO);
-                return received.contains(HELLO) && faults.active().isEmpty();
+                return received.contains(HELLO) && problems.faults().isEmpty();
             });
         }
     }

@@ -19,6 +19,7 @@ class ClockSkewCheckTest {
     @Test
     void detectsClockResetTo1970WithoutCloud() {
         assertThat(check.fault(Instant.EPOCH, 1_000))
+                .asString()
                 .startsWith(
                         "this host's clock showed 1970-01-01T00:00:00Z when the fabric's time was about 2026-03-01T12:00:00Z");
         assertThat(check.fault(NOON.plusSeconds(60), 61_000))
@@ -31,6 +32,7 @@ class ClockSkewCheckTest {
         assertThat(check.fault(NOON.plus(ONE_HOUR), 1_000)).isNull();
         check.onCloudTime(hlc(NOON), 1_000);
         assertThat(check.fault(NOON.plus(ONE_HOUR), 1_000))
+                .asString()
                 .contains("showed 2026-03-01T13:00:00Z when");
         check.onCloudTime(hlc(NOON.plus(ONE_HOUR)), 2_000);
         assertThat(check.fault(NOON.plus(ONE_HOUR), 2_000)).isNull();

@@ -98,9 +98,11 @@ public final class ReportingNodes implements AutoCloseable {
         var statusRegistry = new StatusRegistry();
         var inputs = new ConcurrentLinkedQueue<NodeInput>();
         statusRegistry
-                .faults()
-                .setListener((part, message, resolved) ->
-                        queue.offer(new Report.Fault(part, resolved, ReportCause.of(message))));
+                .problems()
+                .setListener((fault, resolved) ->
+                        queue.offer(
+                                new Report.Fault(
+                                        fault.code(), resolved, ReportCause.of(fault.toString()))));
         var actor =
                 kit.spawn(
                         ReportsActor.create(

@@ -3,7 +3,7 @@
 package io.selvedge.node.report;
 
 import io.selvedge.node.replication.GossipSocket;
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.node.status.ActiveProblems;
 import java.io.IOException;
 import java.net.DatagramSocket;
 
@@ -14,7 +14,7 @@ class SocketTransportTest extends DatagramTransportContract {
     @Override
     DatagramTransport.Opener opener() {
         return (own, received) ->
-                GossipSocket.open(own, port, "test-socket", received, new ActiveFaults());
+                GossipSocket.open(own, port, "test-socket", received, new ActiveProblems());
     }
 
     private static int freePort() {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.node.status.ActiveFaults;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.plan.service.ServicePlanner.HealthCheck;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -20,20 +20,21 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the responses to the health checks of load balancers. */
 class HealthCheckServerTest {
-    private final ActiveFaults warnings = new ActiveFaults();
+    private final ActiveProblems problems = new ActiveProblems();
 
     @Test
     void reportsBusyPortAndThenFollowsLocalEndpoints() throws IOException {
-        try (var server = new HealthCheckServer(warnings)) {
+        try (var server = new HealthCheckServer(problems)) {
             int port;
             try (var other = new ServerSocket(0)) {
                 port = other.getLocalPort();
                 server.update(List.of(new HealthCheck("shop/till", port, 2)));
-                assertThat(warnings.active().get(HealthCheckServer.COMPONENT))
+                assertThat(problems.get(HealthCheckServer.COMPONENT))
+                        .asString()
                         .contains("healthCheckNodePort " + port + " of Service shop/till");
             }
             server.update(List.of(new HealthCheck("shop/till", port, 2)));
-            assertThat(warnings.active()).isEmpty();
+            assertThat(problems.all()).isEmpty();
             assertThat(get(port)).startsWith("HTTP/1.1 200 OK").endsWith("\"localEndpoints\":2}");
 
             server.update(List.of(new HealthCheck("shop/till", port, 0)));

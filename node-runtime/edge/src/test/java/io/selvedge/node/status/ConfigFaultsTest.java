@@ -27,13 +27,13 @@ class ConfigFaultsTest {
 
     @Test
     void reportsFaultWhenHostLacksIpv6InIpv6Fabric() {
-        var faults = new ActiveFaults();
-        var configFaults = new ConfigFaults(faults);
+        var problems = new ActiveProblems();
+        var configFaults = new ConfigFaults(problems);
         var fabric = new SmallFabric("fd71::/64", 1);
         var planWithoutIpv6 = Planner.plan(SmallFabric.subject(1), fabric.view(), WITHOUT_IPV6);
         configFaults.checkAddress(fabric.view(), planWithoutIpv6);
-        assertThat(faults.active().get("address")).contains("IPv6 is disabled", "disable_ipv6=0");
+        assertThat(problems.faults().get("address")).contains("IPv6 is disabled", "disable_ipv6=0");
         configFaults.checkAddress(fabric.view(), fabric.plan(1));
-        assertThat(faults.active()).isEmpty();
+        assertThat(problems.faults()).isEmpty();
     }
 }

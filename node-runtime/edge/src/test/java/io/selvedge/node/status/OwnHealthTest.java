@@ -4,6 +4,7 @@ package io.selvedge.node.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.Problem;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
@@ -16,9 +17,10 @@ import org.junit.jupiter.api.Test;
 /** Tests the readiness of the connector node0 and of the edges node1 to node3. */
 class OwnHealthTest {
     private static final PeerHealth.Fault NO_REPLY =
-            new PeerHealth.Fault(PeerHealth.Step.REMOTE, "no reply");
+            new PeerHealth.Fault(PeerHealth.Step.REMOTE, Problem.error("no reply"));
     private static final PeerHealth.Fault IKE_DROPPED =
-            new PeerHealth.Fault(PeerHealth.Step.FIREWALL, "IKE packets are dropped", false);
+            new PeerHealth.Fault(
+                    PeerHealth.Step.FIREWALL, Problem.error("IKE packets are dropped"), false);
 
     private final SmallFabric fabric = new SmallFabric("127.0.89.0/24", 3);
     private final StatusRegistry status = new StatusRegistry();
@@ -40,9 +42,15 @@ class OwnHealthTest {
 
     @Test
     void isUnhealthyWhenOwnFirewallDropsTrafficToOnePeer() {
-        var own = evaluate(0, new PeerHealth.Fault(PeerHealth.Step.FIREWALL, "dropped"), "node2");
+        var own =
+                evaluate(
+                        0,
+                        new PeerHealth.Fault(PeerHealth.Step.FIREWALL, Problem.error("dropped")),
+                        "node2");
         assertThat(own.health()).isEqualTo(PathHealth.DEGRADED);
-        assertThat(own.problems()).containsExactly("on 1 of 3 tunnels, dropped");
+        assertThat(own.problems())
+                .map(Problem::toString)
+                .containsExactly("on 1 of 3 tunnels, dropped");
     }
 
     @Test
@@ -55,15 +63,18 @@ class OwnHealthTest {
 
     @Test
     void listsFaultOnceAlthoughItBreaksAllTunnels() {
-        status.faults().raise("ipsec", "the daemon's log");
-        var fault = new PeerHealth.Fault(PeerHealth.Step.NODE, "ipsec: the daemon's log");
+        status.problems().set("ipsec", Problem.error("the daemon's log"));
+        var fault =
+                new PeerHealth.Fault(
+                        PeerHealth.Step.NODE, Problem.error("the daemon's log").withCode("ipsec"));
         assertThat(evaluate(1, fault, "node0", "node2", "node3").problems())
+                .map(Problem::toString)
                 .containsExactly("ipsec: the daemon's log");
     }
 
     @Test
     void doesNotTreatUnreachableEdgesAsOwnFault() {
-        status.faults().raise("edges", "pods cannot reach edges");
+        status.problems().set("edges", Problem.error("pods cannot reach edges"));
         assertThat(evaluate(1, NO_REPLY).health()).isEqualTo(PathHealth.HEALTHY);
         var own = evaluate(1, NO_REPLY, "node0", "node2", "node3");
         assertThat(own.reason()).isEqualTo(OwnHealth.Reason.ISOLATED);

@@ -25,10 +25,10 @@ class StatusRegistryTest {
         statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), emptyPlan));
 
         assertThat(statusRegistry.health()).isEqualTo(PathHealth.DEGRADED);
-        assertThat(statusRegistry.faults().active().get("grant")).contains("new invitation");
+        assertThat(statusRegistry.problems().faults().get("grant")).contains("new invitation");
 
         statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(1)));
 
-        assertThat(statusRegistry.faults().active()).isEmpty();
+        assertThat(statusRegistry.problems().all()).isEmpty();
     }
 }

@@ -13,6 +13,7 @@ import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.plan.policy.PolicyChange;
 import io.selvedge.plan.policy.PolicyResource;
 import io.selvedge.plan.policy.PolicyResource.OpenPort;
@@ -230,21 +231,21 @@ public final class NftPolicyTable implements PolicyTable {
     }
 
     @Override
-    public @Nullable String problem() {
+    public @Nullable Problem problem() {
         if (!hasPortFilter) {
-            return "the kernel lacks nftables for bridges (CONFIG_NF_TABLES_BRIDGE), so a pod can"
-                    + " evade network policies by using the address of another pod"
-                    + (hasBridgeNetfilter
-                            ? ""
-                            : ", and without br_netfilter they do not apply between local pods")
-                    + "; install a kernel with this feature";
+            return Problem.error(
+                    "the kernel lacks nftables for bridges (CONFIG_NF_TABLES_BRIDGE), so a pod can"
+                            + " evade network policies by using the address of another pod"
+                            + (hasBridgeNetfilter
+                                    ? ""
+                                    : ", and without br_netfilter they do not apply between local pods"),
+                    "install a kernel with this feature");
         }
         return hasBridgeNetfilter
                 ? null
-                : "the kernel module br_netfilter is not loaded, so pods that a network policy"
-                        + " isolates cannot communicate with other pods on this node; run as root on"
-                        + " the host: modprobe br_netfilter && echo br_netfilter"
-                        + " >/etc/modules-load.d/br_netfilter.conf";
+                : Problem.error(
+                        "the kernel module br_netfilter is not loaded, so pods that a network policy isolates cannot communicate with other pods on this node",
+                        "run as root on the host: modprobe br_netfilter && echo br_netfilter >/etc/modules-load.d/br_netfilter.conf");
     }
 
     @Override

@@ -4,6 +4,7 @@ package io.selvedge.driver.nft.service;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.netlink.Netlink;
+import io.selvedge.model.Problem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,16 +26,14 @@ final class KubeProxyDetector {
      * Returns a warning that describes the kube-proxy rules on this host, or null if there are
      * none.
      */
-    static @Nullable String find(Netlink netlink, CommandRunner commands) throws IOException {
+    static @Nullable Problem find(Netlink netlink, CommandRunner commands) throws IOException {
         var location = location(netlink, commands);
         return location == null
                 ? null
-                : ("found kube-proxy rules on this node (%s). Selvedge's rules take"
-                                + " precedence, but kube-proxy receives the connections that Selvedge"
-                                + " would reject and may drop them. Remove kube-proxy from this node"
-                                + " and run 'kube-proxy --cleanup', or set"
-                                + " selvedge.node.services.enabled = off")
-                        .formatted(location);
+                : Problem.warning(
+                        "found kube-proxy rules on this node (%s). Selvedge's rules take precedence, but kube-proxy receives the connections that Selvedge would reject and may drop them"
+                                .formatted(location),
+                        "remove kube-proxy from this node and run 'kube-proxy --cleanup', or set selvedge.node.services.enabled = off");
     }
 
     private static @Nullable String location(Netlink netlink, CommandRunner commands)

@@ -5,6 +5,7 @@ package io.selvedge.driver.nft.service;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ServiceTable;
 import io.selvedge.driver.netlink.Netlink;
+import io.selvedge.model.Problem;
 import io.selvedge.plan.service.ServiceFrontend;
 import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import java.io.IOException;
@@ -172,7 +173,7 @@ public final class NftServiceTable implements ServiceTable {
     }
 
     @Override
-    public @Nullable String conflictingProxy() throws IOException {
+    public @Nullable Problem conflictingProxy() throws IOException {
         return KubeProxyDetector.find(netlink, commands);
     }
 

@@ -571,6 +571,7 @@ class PolicyTableNetnsIT {
         sync(all);
 
         assertThat(table.problem())
+                .asString()
                 .contains("modprobe br_netfilter", "/etc/modules-load.d/br_netfilter.conf");
         assertThat(connects(pod(3, false), pod(2, false))).isFalse();
         assertThat(connects(pod(3, false), pod(4, false))).isTrue();
@@ -596,7 +597,7 @@ class PolicyTableNetnsIT {
         all.addAll(isolate(pod(2, false), Hook.INGRESS));
         sync(all);
 
-        assertThat(table.problem()).contains("CONFIG_NF_TABLES_BRIDGE");
+        assertThat(table.problem()).asString().contains("CONFIG_NF_TABLES_BRIDGE");
         assertThat(connects(pod(2, false), pod(3, false))).isTrue();
         assertThat(connects(pod(3, false), pod(2, false))).isFalse();
         assertThat(connects(pod(4, false), remote(false))).isFalse();

@@ -810,7 +810,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
     @Test
     void detectsKubeProxyAndTakesPrecedenceWithoutChangingIt() throws IOException {
         host.node.exec("iptables-nft -t nat -N KUBE-SERVICES");
-        assertThat(table.conflictingProxy()).contains("iptables, chain KUBE-SERVICES");
+        assertThat(table.conflictingProxy()).asString().contains("iptables, chain KUBE-SERVICES");
         host.node.exec(
                 "nft -f -",
                 "table ip kube-proxy { chain nat { type nat hook prerouting priority dstnat; ip daddr 10.96.0.0/16 tcp dport 80 dnat to 10.244.2.11:8080; }; }\n");
@@ -818,6 +818,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
         syncAll(tcp(VIP, "10.244.2.10"), tcp("10.96.0.6"));
 
         assertThat(table.conflictingProxy())
+                .asString()
                 .contains("table kube-proxy", "Selvedge's rules take precedence");
         assertThat(calls(host.pod, VIP, 80, 5)).containsOnlyKeys("10.244.2.10 sees 10.244.1.10");
         assertThat(calls(host.pod, "10.96.0.6", 80, 1))
