@@ -4,23 +4,27 @@ package io.selvedge.paths;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.ClusterPathPlan;
+import io.selvedge.plan.HostResource;
+import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Plan;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedSet;
-import java.util.TreeSet;
+import java.util.Set;
 
 /** An immutable snapshot of a node's IKE SAs and installed path routes. */
 public final class ObservedPaths {
     private final List<IkeSa> relay;
     private final List<IkeSa> direct;
-    private final SortedSet<String> routes;
+    private final List<HostResource> routes;
+    private final Set<Route> withoutMtu = new HashSet<>();
     private final Map<String, List<IkeSa>> relayByPeer;
     private final Map<String, List<IkeSa>> directByPeer;
 
@@ -29,12 +33,18 @@ public final class ObservedPaths {
      *
      * @param relay the IKE SAs with connectors
      * @param direct the IKE SAs with Community members and backbone peers
-     * @param routes the keys of the installed path routes
+     * @param routes the installed path routes
      */
-    public ObservedPaths(List<IkeSa> relay, List<IkeSa> direct, SortedSet<String> routes) {
+    public ObservedPaths(
+            List<IkeSa> relay, List<IkeSa> direct, Collection<? extends HostResource> routes) {
         this.relay = List.copyOf(relay);
         this.direct = List.copyOf(direct);
-        this.routes = Collections.unmodifiableSortedSet(new TreeSet<>(routes));
+        this.routes = List.copyOf(routes);
+        for (var each : routes) {
+            if (each instanceof Route route) {
+                withoutMtu.add(route.withMtu(0));
+            }
+        }
         this.relayByPeer = byPeer(relay);
         this.directByPeer = byPeer(direct);
     }
@@ -50,8 +60,13 @@ public final class ObservedPaths {
         return byPeer;
     }
 
-    public SortedSet<String> routes() {
+    public List<HostResource> routes() {
         return routes;
+    }
+
+    /** Returns whether the route is installed, with any MTU. */
+    public boolean isInstalled(Route route) {
+        return withoutMtu.contains(route.withMtu(0));
     }
 
     /**

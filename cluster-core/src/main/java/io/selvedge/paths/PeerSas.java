@@ -3,11 +3,12 @@
 package io.selvedge.paths;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.IpResource.PathRoute;
+import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.PeerPlan;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -67,8 +68,7 @@ public record PeerSas(List<IkeSa> planned, List<IkeSa> unplanned) {
      * SA covers relayed traffic, routes to the peer's pods stay on the main daemon's device,
      * because only the main daemon can forward to another connector.
      */
-    public List<PathRoute> routeToDaemon(
-            List<PathRoute> routes, IpAddress peer, @Nullable IpAddress self) {
+    public List<Route> routeToDaemon(List<Route> routes, IpAddress peer, @Nullable IpAddress self) {
         var wide = all().filter(each -> !each.wide(self).isEmpty()).reduce(IkeSa::newer);
         var worker =
                 wide.or(() -> all().reduce(IkeSa::newer))
@@ -93,8 +93,9 @@ public record PeerSas(List<IkeSa> planned, List<IkeSa> unplanned) {
     }
 
     /** Returns whether no planned SA exists and an SA from another plan covers the route. */
-    public boolean onlyUnplannedCovers(PathRoute route) {
-        return planned.isEmpty() && IkeSas.anyCovers(unplanned, route.source(), route.to());
+    public boolean onlyUnplannedCovers(Route route) {
+        return planned.isEmpty()
+                && IkeSas.anyCovers(unplanned, Objects.requireNonNull(route.source()), route.to());
     }
 
     /** Returns the id of the IKE SA that outgoing packets use, or 0 if there is none. */

@@ -4,7 +4,7 @@ package io.selvedge.plan;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NatMapping;
-import io.selvedge.plan.IpResource.PathRoute;
+import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpsecResource.Connection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,7 @@ public record AlternatePaths(
         @Nullable Connection overUdp,
         @Nullable WorkerAssignment assigned,
         boolean relays,
-        List<PathRoute> edgeRelayRoutes,
+        List<Route> edgeRelayRoutes,
         List<IpAddress> barred) {
     public static final AlternatePaths NONE =
             new AlternatePaths(false, null, 0, null, false, List.of());
@@ -51,7 +51,7 @@ public record AlternatePaths(
             int tcpPort,
             @Nullable WorkerAssignment assigned,
             boolean relays,
-            List<PathRoute> edgeRelayRoutes) {
+            List<Route> edgeRelayRoutes) {
         this(
                 usesOtherConnector,
                 punch,

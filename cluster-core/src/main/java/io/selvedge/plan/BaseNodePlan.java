@@ -9,6 +9,8 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.plan.IpResource.Route;
+import io.selvedge.plan.IpResource.Rule;
 import io.selvedge.replication.trust.View.Trusted;
 import java.util.ArrayList;
 import java.util.List;
@@ -145,9 +147,7 @@ record BaseNodePlan(
                         reason));
 
         if (config.supports(payload.fabricCidr())) {
-            ip.add(
-                    new PlannedResource<>(
-                            new IpResource.UnreachableRoute(payload.fabricCidr()), reason));
+            ip.add(new PlannedResource<>(Route.unreachable(payload.fabricCidr()), reason));
             filter.add(
                     new PlannedResource<>(
                             new FilterResource.FabricCidr(payload.fabricCidr()), reason));
@@ -172,7 +172,7 @@ record BaseNodePlan(
         for (var cluster : settings.payload().clusterCidrs()) {
             ip.add(
                     new PlannedResource<>(
-                            new IpResource.RuleToTable(
+                            Rule.toTable(
                                     cluster.isV6(),
                                     HostNetworkSettings.EDGE_TABLE,
                                     HostNetworkSettings.EDGE_PRIORITY),
@@ -183,8 +183,7 @@ record BaseNodePlan(
                     || settings.payload().cloud().pods().stream().noneMatch(cluster::overlaps)) {
                 ip.add(
                         new PlannedResource<>(
-                                new IpResource.UnreachableRoute(cluster),
-                                failClosedReason(settings)));
+                                Route.unreachable(cluster), failClosedReason(settings)));
             }
         }
         if (own != null) {
@@ -214,7 +213,7 @@ record BaseNodePlan(
         var reason = failClosedReason(settings);
         var payload = settings.payload();
         for (var cidr : payload.clusterCidrs()) {
-            ip.add(new PlannedResource<>(new IpResource.UnreachableRoute(cidr), reason));
+            ip.add(new PlannedResource<>(Route.unreachable(cidr), reason));
             filter.add(new PlannedResource<>(new FilterResource.ClusterCidr(cidr), reason));
         }
         var tunnelled = new TreeSet<>(payload.clusterCidrs());
@@ -223,13 +222,10 @@ record BaseNodePlan(
             ip.add(new PlannedResource<>(new IpResource.BypassRule(cidr), reason));
             ip.add(
                     new PlannedResource<>(
-                            new IpResource.RuleToMain(cidr, HostNetworkSettings.LAST_PRIORITY),
-                            reason));
+                            Rule.toMain(cidr, HostNetworkSettings.LAST_PRIORITY), reason));
         }
         for (var cidr : payload.serviceCidrs()) {
-            ip.add(
-                    new PlannedResource<>(
-                            new IpResource.DeviceRoute(cidr, config.ownDevice()), reason));
+            ip.add(new PlannedResource<>(Route.toDevice(cidr, config.ownDevice()), reason));
             filter.add(new PlannedResource<>(new FilterResource.ServiceCidr(cidr), reason));
         }
     }
@@ -269,8 +265,7 @@ record BaseNodePlan(
             ip.add(new PlannedResource<>(new IpResource.Address(pods.gateway(), device), reason));
             ip.add(
                     new PlannedResource<>(
-                            new IpResource.RuleToMain(pods, HostNetworkSettings.FIRST_PRIORITY),
-                            reason));
+                            Rule.toMain(pods, HostNetworkSettings.FIRST_PRIORITY), reason));
             filter.add(new PlannedResource<>(new FilterResource.OwnPods(pods), reason));
             for (var other : podCidrs) {
                 if (other.isV6() == pods.isV6()) {
@@ -320,20 +315,19 @@ record BaseNodePlan(
                         "prevents routing loops between connectors", List.of(settings.record()));
         ip.add(
                 new PlannedResource<>(
-                        new IpResource.RuleToMain(
+                        Rule.toMain(
                                 settings.payload().fabricCidr(),
                                 HostNetworkSettings.DAEMON_BYPASS_PRIORITY),
                         reason));
         for (var cluster : settings.payload().clusterCidrs()) {
             ip.add(
                     new PlannedResource<>(
-                            new IpResource.RuleToMain(
-                                    cluster, HostNetworkSettings.DAEMON_BYPASS_PRIORITY),
+                            Rule.toMain(cluster, HostNetworkSettings.DAEMON_BYPASS_PRIORITY),
                             reason));
             if (otherCni) {
                 ip.add(
                         new PlannedResource<>(
-                                new IpResource.RuleToTable(
+                                Rule.toTable(
                                         cluster.isV6(),
                                         HostNetworkSettings.EDGE_TABLE,
                                         HostNetworkSettings.DAEMON_BYPASS_PRIORITY - 1),
@@ -366,20 +360,19 @@ record BaseNodePlan(
         var rules =
                 new ArrayList<>(
                         probeRules(from, config.directDevice(), HostNetworkSettings.PROBE_TABLE));
-        rules.add(new IpResource.ProbeRejectRule(from, HostNetworkSettings.PROBE_PRIORITY + 1));
+        rules.add(Rule.rejectProbes(from, HostNetworkSettings.PROBE_PRIORITY + 1));
         return rules;
     }
 
     private static List<IpResource> probeRules(IpAddress from, String device, int table) {
         int priority = HostNetworkSettings.PROBE_PRIORITY;
-        var rule = new IpResource.ProbeRule(from, table, priority);
+        var rule = Rule.probes(from, table, priority);
         return from.isV6()
-                ? List.of(rule, new IpResource.ProbeReplyRule(from, device, table, priority))
+                ? List.of(rule, Rule.probeReplies(from, device, table, priority))
                 : List.of(rule);
     }
 
     static IpResource pathRule(boolean v6) {
-        return new IpResource.RuleToTable(
-                v6, HostNetworkSettings.PATH_TABLE, HostNetworkSettings.PATH_PRIORITY);
+        return Rule.toTable(v6, HostNetworkSettings.PATH_TABLE, HostNetworkSettings.PATH_PRIORITY);
     }
 }

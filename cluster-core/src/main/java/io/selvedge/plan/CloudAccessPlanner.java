@@ -10,6 +10,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource.AllowedPair;
+import io.selvedge.plan.IpResource.Route;
 import io.selvedge.replication.trust.View;
 import io.selvedge.replication.trust.View.Trusted;
 import java.util.HashMap;
@@ -183,7 +184,7 @@ final class CloudAccessPlanner {
                             "fail closed: edges are reachable only through a connector",
                             List.of(edge.record()));
             for (var cidr : config.supported(edge.payload().podCidrs())) {
-                put(routes, new IpResource.EdgeRoute(cidr, null), closed);
+                put(routes, Route.edge(cidr, null), closed);
                 if (own.isConnector()) {
                     put(rules, new FilterResource.ClusterCidr(cidr), closed);
                     if (!edge.payload().access().denied()) {

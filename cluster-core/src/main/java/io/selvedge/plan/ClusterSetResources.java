@@ -12,6 +12,8 @@ import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.plan.FilterResource.OverlaySender;
+import io.selvedge.plan.IpResource.Route;
+import io.selvedge.plan.IpResource.Rule;
 import io.selvedge.replication.trust.ClusterSetView;
 import io.selvedge.replication.trust.TrustedCluster;
 import io.selvedge.replication.trust.View.Trusted;
@@ -150,7 +152,7 @@ final class ClusterSetResources {
         for (var cidr :
                 Stream.concat(remote.stream(), Stream.of(ClusterAdmission.CONTROL_RANGE))
                         .toList()) {
-            add(new IpResource.UnreachableRoute(cidr), reason);
+            add(Route.unreachable(cidr), reason);
             // A cloud agent's packets leave through the other CNI plugin. The connector filters
             // them.
             if (connectorsByPrefix.keySet().stream().noneMatch(cidr::overlaps)) {
@@ -158,7 +160,7 @@ final class ClusterSetResources {
             }
             if (!otherCni) {
                 add(new IpResource.BypassRule(cidr), reason);
-                add(new IpResource.RuleToMain(cidr, HostNetworkSettings.LAST_PRIORITY), reason);
+                add(Rule.toMain(cidr, HostNetworkSettings.LAST_PRIORITY), reason);
             }
         }
     }
@@ -191,7 +193,7 @@ final class ClusterSetResources {
                                     .formatted(partner.name()),
                             partner.records());
             for (var prefix : config.supported(Cidr.merged(prefixes))) {
-                add(new IpResource.EdgeRoute(prefix, null), reason);
+                add(Route.edge(prefix, null), reason);
                 connectorsByPrefix.put(prefix, connectors);
             }
         }
@@ -233,9 +235,7 @@ final class ClusterSetResources {
         }
         addOverlay(reason);
         for (boolean v6 : families) {
-            add(
-                    new IpResource.InboundOverlayRule(v6, HostNetworkSettings.UNDERLAY_PRIORITY),
-                    reason);
+            add(Rule.inboundOverlay(v6, HostNetworkSettings.UNDERLAY_PRIORITY), reason);
         }
         set.clusters().values().stream()
                 .filter(remote -> set.arePeers(set.self(), remote.name()))
@@ -256,10 +256,7 @@ final class ClusterSetResources {
         }
         for (var pods : grant.podCidrs()) {
             if (hasPods && families.contains(pods.isV6())) {
-                add(
-                        new IpResource.InboundOverlayRoute(
-                                pods, own.fabricAddress(), grant.fabricAddress()),
-                        reason);
+                add(Route.inboundOverlay(pods, own.fabricAddress(), grant.fabricAddress()), reason);
             }
         }
     }

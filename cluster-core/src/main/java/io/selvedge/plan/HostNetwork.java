@@ -6,6 +6,8 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.plan.IpResource.Route;
+import io.selvedge.plan.IpResource.Rule;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -65,13 +67,13 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
                                 connector.isV6() == to.isV6() && hops.containsKey(connector))
                         .findFirst()
                         .ifPresent(connector -> {
-                            var route = new IpResource.EdgeRoute(to, hops.get(connector));
+                            var route = Route.edge(to, hops.get(connector));
                             var reason =
                                     new PlanReason(
                                             "follows the cloud's route to the connector address "
                                                     + connector,
                                             List.of());
-                            ip.put(new IpResource.EdgeRoute(to, null).key(), null);
+                            ip.put(Route.edge(to, null).key(), null);
                             ip.put(route.key(), new PlannedResource<>(route, reason));
                         }));
 
@@ -140,9 +142,7 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
         overlaps.forEach((prefix, other) -> {
             var reason = new PlanReason("the host's own network overlaps " + other, List.of());
             senders.forEach(device -> {
-                var rule =
-                        new IpResource.UnderlayRule(
-                                prefix, device, HostNetworkSettings.UNDERLAY_PRIORITY);
+                var rule = Rule.toMain(prefix, device, HostNetworkSettings.UNDERLAY_PRIORITY);
                 ip.put(rule.key(), new PlannedResource<>(rule, reason));
             });
             var host = new FilterResource.Underlay(prefix);

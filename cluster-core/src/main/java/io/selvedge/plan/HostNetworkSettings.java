@@ -102,13 +102,13 @@ public record HostNetworkSettings(
      */
     public static final int PROBE_TABLE = 222;
 
-    /** The routing table that contains the {@link IpResource.EdgeRoute}s to edge pods. */
+    /** The routing table that contains the {@link IpResource.Route#edge} routes to edge pods. */
     public static final int EDGE_TABLE = 223;
 
     /** The routing table that contains the routes to peers through the selected uplink. */
     public static final int UPLINK_TABLE = 224;
 
-    /** The routing table that contains the {@link IpResource.InboundOverlayRoute}s. */
+    /** The routing table that contains the {@link IpResource.Route#inboundOverlay} routes. */
     public static final int INBOUND_OVERLAY_TABLE = 225;
 
     /**
@@ -131,6 +131,9 @@ public record HostNetworkSettings(
      * own routes.
      */
     public static final long UPLINK_METRIC = 4278198273L;
+
+    /** The metric of unreachable routes. Every usable route to the same prefix has a lower one. */
+    static final long UNREACHABLE_METRIC = 4278198272L;
 
     static final int EDGE_PRIORITY = 230;
 
@@ -182,6 +185,15 @@ public record HostNetworkSettings(
      */
     static int uplinkTable(String device) {
         return 0x5e000000 + (device.hashCode() & 0xffffff);
+    }
+
+    /** Returns whether a route with Selvedge's protocol number is of a kind that plans contain. */
+    public static boolean isPlanRoute(IpResource.Route route) {
+        return switch (route.table()) {
+            case IpResource.MAIN_TABLE -> route.device() != null || route.failsClosed();
+            case EDGE_TABLE, INBOUND_OVERLAY_TABLE -> true;
+            default -> route.metric() == UPLINK_METRIC;
+        };
     }
 
     /** Returns the names of the sysctls that every plan sets. */

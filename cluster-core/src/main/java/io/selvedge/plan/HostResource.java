@@ -2,6 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import java.util.Collection;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
 /**
  * An item of host configuration that a driver manages, such as a route, a filter rule or an IKE
  * connection. Its key is a human-readable description of all relevant properties, so two resources
@@ -9,4 +13,11 @@ package io.selvedge.plan;
  */
 public interface HostResource {
     String key();
+
+    /** Returns the keys of the resources. */
+    static SortedSet<String> keys(Collection<? extends HostResource> resources) {
+        var keys = new TreeSet<String>();
+        resources.forEach(each -> keys.add(each.key()));
+        return keys;
+    }
 }

@@ -3,50 +3,54 @@
 package io.selvedge.plan;
 
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.SortedMap;
-import java.util.SortedSet;
-import java.util.TreeSet;
+import java.util.TreeMap;
 
 /**
  * The minimal set of changes that brings the host's resources in line with the plan. Applying it to
  * the observed state gives the desired state, and it is empty if the two are equal.
  *
- * @param remove the sorted keys of the resources that exist but are not planned
+ * @param remove the resources that exist but are not planned, sorted by key
  * @param add the resources that are planned but do not exist, sorted by key
  */
 public record HostResourceDiff<R extends HostResource>(
-        SortedSet<String> remove, List<PlannedResource<R>> add) {
+        List<HostResource> remove, List<PlannedResource<R>> add) {
+
     public HostResourceDiff {
-        remove = Collections.unmodifiableSortedSet(new TreeSet<>(remove));
+        remove = List.copyOf(remove);
         add = List.copyOf(add);
     }
 
-    /** Compares the keys of the observed resources with the desired resources. */
+    /** Compares the observed resources with the desired resources by their keys. */
     public static <R extends HostResource> HostResourceDiff<R> between(
-            SortedSet<String> observed, SortedMap<String, PlannedResource<R>> desired) {
-        var remove = new TreeSet<String>();
+            Collection<? extends HostResource> observed,
+            SortedMap<String, PlannedResource<R>> desired) {
+        var unplanned = new HashMap<String, HostResource>();
+        observed.forEach(each -> unplanned.put(each.key(), each));
         var add = new ArrayList<PlannedResource<R>>();
-        // Both are sorted by key, so one pass finds the difference.
-        var keys = observed.iterator();
-        var key = keys.hasNext() ? keys.next() : null;
-        for (var planned : desired.entrySet()) {
-            while (key != null && key.compareTo(planned.getKey()) < 0) {
-                remove.add(key);
-                key = keys.hasNext() ? keys.next() : null;
+        desired.forEach((key, planned) -> {
+            if (unplanned.remove(key) == null) {
+                add.add(planned);
             }
-            if (planned.getKey().equals(key)) {
-                key = keys.hasNext() ? keys.next() : null;
-            } else {
-                add.add(planned.getValue());
-            }
-        }
-        if (key != null) {
-            remove.add(key);
-            keys.forEachRemaining(remove::add);
-        }
-        return new HostResourceDiff<>(remove, add);
+        });
+        return new HostResourceDiff<>(List.copyOf(new TreeMap<>(unplanned).values()), add);
+    }
+
+    /** Returns the resources of one type that must be added. */
+    public <T> List<T> added(Class<T> type) {
+        return add.stream()
+                .map(PlannedResource::resource)
+                .filter(type::isInstance)
+                .map(type::cast)
+                .toList();
+    }
+
+    /** Returns the resources of one type that must be removed. */
+    public <T> List<T> removed(Class<T> type) {
+        return remove.stream().filter(type::isInstance).map(type::cast).toList();
     }
 
     public boolean isEmpty() {

@@ -2,6 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import static io.selvedge.plan.HostNetworkSettings.EDGE_TABLE;
+import static io.selvedge.plan.HostNetworkSettings.INBOUND_OVERLAY_TABLE;
+import static io.selvedge.plan.HostNetworkSettings.OVERLAY_DEVICE;
+import static io.selvedge.plan.HostNetworkSettings.OVERLAY_MTU;
+import static io.selvedge.plan.HostNetworkSettings.PATH_TABLE;
+import static io.selvedge.plan.HostNetworkSettings.PROBE_TABLE;
+import static io.selvedge.plan.HostNetworkSettings.RELAY_TABLE;
+import static io.selvedge.plan.HostNetworkSettings.UNREACHABLE_METRIC;
+import static io.selvedge.plan.HostNetworkSettings.UPLINK_METRIC;
+
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IpAddress;
@@ -16,10 +26,6 @@ import org.jspecify.annotations.Nullable;
  * routing rule or sysctl. Tunnels and the packet filter have their own resource types.
  */
 public sealed interface IpResource extends HostResource {
-    /** A policy routing rule. The kernel evaluates rules in ascending order of priority. */
-    sealed interface Rule extends IpResource {
-        int priority();
-    }
 
     /**
      * The TOS value that marks probes of a specific tunnel. It is an unassigned DSCP code point
@@ -29,6 +35,9 @@ public sealed interface IpResource extends HostResource {
 
     /** The TOS value that marks probes of a peer through the relay. It is also unassigned. */
     int RELAY_PROBE_TOS = 0x0c;
+
+    /** The number of the main routing table. */
+    int MAIN_TABLE = 254;
 
     /**
      * Selvedge's own network device: a bridge without ports that is up. It only has addresses
@@ -50,20 +59,9 @@ public sealed interface IpResource extends HostResource {
     }
 
     /**
-     * A routing rule that sends packets for a prefix to the main table. For example, it routes
-     * packets for local pods before any tunnel route can match.
-     */
-    record RuleToMain(Cidr to, int priority) implements Rule {
-        @Override
-        public String key() {
-            return "rule to " + to + " lookup main priority " + priority;
-        }
-    }
-
-    /**
      * Makes packets for a prefix skip foreign routing rules, such as those of a VPN, that come
      * before Selvedge's rules. Nothing is installed in the kernel while there are no such rules.
-     * Requires a {@link RuleToMain} for the same prefix with {@link
+     * Requires a {@link Rule#toMain} for the same prefix with {@link
      * HostNetworkSettings#LAST_PRIORITY}.
      */
     record BypassRule(Cidr to) implements IpResource {
@@ -73,198 +71,304 @@ public sealed interface IpResource extends HostResource {
         }
     }
 
-    /** A routing rule that looks up all packets of one IP family in the given table. */
-    record RuleToTable(boolean v6, int table, int priority) implements Rule {
-        @Override
-        public String key() {
-            return (v6 ? "rule v6" : "rule") + " lookup " + table + " priority " + priority;
-        }
-    }
-
     /**
-     * A routing rule that sends packets for the host's own network to the main table, if they come
-     * from the host or its pods. Relayed packets still follow the fabric's routes.
+     * A policy routing rule. The kernel evaluates rules in ascending order of priority. A selector
+     * that is null or 0 matches every packet.
      *
-     * @param from the incoming device, or {@code lo} for packets from the host itself
+     * @param iif the incoming device, or {@code lo} for packets from the host itself
+     * @param oif the outgoing device to which the sender is bound
+     * @param table the table to look up, or 0 to reject the packet as unreachable
+     * @param suppressDefault whether the default routes of the table are ignored
      */
-    record UnderlayRule(Cidr to, String from, int priority) implements Rule {
-        @Override
-        public String key() {
-            return "near " + to + " from " + from + " priority " + priority;
-        }
-    }
-
-    /**
-     * A routing rule that sends tunnel probes to a dedicated table. Probes are recognized by the
-     * node's fabric address as source and by their TOS value. An echo reply has the TOS of its
-     * request, so replies use the same table.
-     */
-    record ProbeRule(IpAddress from, int table, int priority) implements Rule {
-        public int tos() {
-            return table == HostNetworkSettings.RELAY_TABLE ? RELAY_PROBE_TOS : PROBE_TOS;
-        }
-
-        @Override
-        public String key() {
-            return "probes from %s lookup %d priority %d".formatted(from, table, priority);
-        }
-    }
-
-    /**
-     * A routing rule that sends the reply to a tunnel probe back through the device on which the
-     * probe arrived. IPv6 needs this rule because the kernel ignores the traffic class of an echo
-     * reply during the route lookup.
-     */
-    record ProbeReplyRule(IpAddress from, String device, int table, int priority) implements Rule {
-        @Override
-        public String key() {
-            return "answers from %s dev %s lookup %d priority %d"
-                    .formatted(from, device, table, priority);
-        }
-    }
-
-    /**
-     * A routing rule that rejects tunnel probes that have no route in the probe table, so that they
-     * cannot take another path.
-     */
-    record ProbeRejectRule(IpAddress from, int priority) implements Rule {
-        @Override
-        public String key() {
-            return "probes from %s unreachable priority %d".formatted(from, priority);
-        }
-    }
-
-    /**
-     * A route that sends packets for a peer's prefix through a healthy tunnel.
-     *
-     * @param mtu the path MTU in bytes, or 0 to use the device's MTU
-     */
-    record PathRoute(Cidr to, String device, IpAddress source, int mtu) implements IpResource {
-        public PathRoute(Cidr to, String device, IpAddress source) {
-            this(to, device, source, 0);
-        }
-
-        /** Returns a copy of this route with a different MTU. */
-        public PathRoute withMtu(int newMtu) {
-            return new PathRoute(to, device, source, newMtu);
-        }
-
-        public PathRoute withDevice(String newDevice) {
-            return new PathRoute(to, newDevice, source, mtu);
-        }
-
-        @Override
-        public String key() {
-            var text = "path " + to + " dev " + device + " src " + source;
-            return mtu == 0 ? text : text + " mtu " + mtu;
-        }
-    }
-
-    /**
-     * The VXLAN-GPE device {@link HostNetworkSettings#OVERLAY_DEVICE}, which encapsulates pod
-     * traffic between clusters. It has no addresses, because each route names the outer addresses.
-     */
-    record OverlayDevice() implements IpResource {
-        /** Returns whether the node has the device, and may thus have {@link OverlayRoute}s. */
-        public static boolean isPlanned(Plan plan) {
-            return plan.ip().containsKey(new OverlayDevice().key());
-        }
-
-        @Override
-        public String key() {
-            return "overlay-device";
-        }
-    }
-
-    /**
-     * A route that sends packets for a prefix of a remote cluster into the overlay. Like a {@link
-     * PathRoute}, it depends on the health of tunnels, is not part of the plan, and is installed in
-     * {@link HostNetworkSettings#PATH_TABLE}. The outer packet is routed like any other packet, so
-     * a route must lead {@code outerDestination} into a tunnel.
-     *
-     * <p>Only nodes with an {@link OverlayDevice} have these routes, one for each pod CIDR in the
-     * admission of a reachable cluster:
-     *
-     * <ul>
-     *   <li>An edge, or a cloud node whose CNI plugin is Selvedge, sends from its fabric address to
-     *       the fabric address of a connector that reaches the cluster.
-     *   <li>A connector sends from its control address to the control address of a connector of
-     *       that cluster, or of a host connector that relays. It may also send from its fabric
-     *       address to the fabric address of another connector of its own cluster.
-     * </ul>
-     *
-     * <p>The plan contains all other routes: the {@link InboundOverlayRoute}s of connectors, and
-     * the {@link EdgeRoute}s of cloud nodes that run Flannel or Calico.
-     *
-     * @param source the source address of packets from the host itself, which must be a local
-     *     address in the cluster's pod CIDRs and in the IP family of {@code to}; null if the node
-     *     has none
-     */
-    record OverlayRoute(
-            Cidr to, IpAddress outerSource, IpAddress outerDestination, @Nullable IpAddress source)
+    record Rule(
+            boolean v6,
+            @Nullable Cidr from,
+            @Nullable Cidr to,
+            @Nullable String iif,
+            @Nullable String oif,
+            int tos,
+            int table,
+            boolean suppressDefault,
+            int priority)
             implements IpResource {
+
+        /** Sends packets for a prefix to the main table, such as packets for local pods. */
+        public static Rule toMain(Cidr to, int priority) {
+            return toMain(to, null, priority);
+        }
+
+        /** Sends packets for a prefix to the main table if they come from the given device. */
+        public static Rule toMain(Cidr to, @Nullable String iif, int priority) {
+            return new Rule(to.isV6(), null, to, iif, null, 0, MAIN_TABLE, false, priority);
+        }
+
+        /** Looks up all packets of one IP family in a table. */
+        public static Rule toTable(boolean v6, int table, int priority) {
+            return new Rule(v6, null, null, null, null, 0, table, false, priority);
+        }
+
+        /** Uses all routes of the main table except its default routes. */
+        public static Rule nonDefaultRoutes(boolean v6, int priority) {
+            return new Rule(v6, null, null, null, null, 0, MAIN_TABLE, true, priority);
+        }
+
+        /** Applies the {@link Route#inboundOverlay} routes to packets from the overlay. */
+        public static Rule inboundOverlay(boolean v6, int priority) {
+            return new Rule(
+                    v6,
+                    null,
+                    null,
+                    OVERLAY_DEVICE,
+                    null,
+                    0,
+                    INBOUND_OVERLAY_TABLE,
+                    false,
+                    priority);
+        }
+
+        /** Looks up packets with a source address, such as that of an uplink, in a table. */
+        public static Rule fromSource(IpAddress from, int table, int priority) {
+            return fromSource(from, null, 0, table, priority);
+        }
+
         /**
-         * Returns whether the route leads to a control address. Such a route applies only to
-         * packets with {@link #PROBE_TOS}, which verify that the host relays between two members.
-         * All other packets for the address use its own tunnel.
+         * Sends tunnel probes to a dedicated table. An echo reply has the TOS of its request, so
+         * replies use the same table.
          */
-        public boolean isForProbes() {
-            return ClusterAdmission.CONTROL_RANGE.contains(to);
+        public static Rule probes(IpAddress from, int table, int priority) {
+            return fromSource(
+                    from,
+                    null,
+                    table == RELAY_TABLE ? RELAY_PROBE_TOS : PROBE_TOS,
+                    table,
+                    priority);
+        }
+
+        /**
+         * Sends the reply to a tunnel probe back through the device on which the probe arrived.
+         * IPv6 needs this rule because the kernel ignores the traffic class of an echo reply during
+         * the route lookup.
+         */
+        public static Rule probeReplies(IpAddress from, String device, int table, int priority) {
+            return fromSource(from, device, 0, table, priority);
+        }
+
+        /**
+         * Rejects tunnel probes that have no route in the probe table, so that they take no other
+         * path.
+         */
+        public static Rule rejectProbes(IpAddress from, int priority) {
+            return fromSource(from, null, PROBE_TOS, 0, priority);
+        }
+
+        private static Rule fromSource(
+                IpAddress from, @Nullable String oif, int tos, int table, int priority) {
+            return new Rule(
+                    from.isV6(), from.asCidr(), null, null, oif, tos, table, false, priority);
+        }
+
+        /** Returns the rule in the syntax of ip-rule(8). */
+        public String arguments() {
+            return argument("from", from)
+                    + argument("to", to)
+                    + argument("iif", iif)
+                    + argument("oif", oif)
+                    + tosArgument(tos)
+                    + (table == 0 ? " unreachable" : " lookup " + table)
+                    + (suppressDefault ? " suppress_prefixlength 0" : "")
+                    + " priority "
+                    + priority;
         }
 
         @Override
         public String key() {
-            return "overlay %s dev %s from %s to %s%s"
-                    .formatted(
-                            to,
-                            HostNetworkSettings.OVERLAY_DEVICE,
-                            outerSource,
-                            outerDestination,
-                            source == null ? "" : " src " + source);
+            return (v6 ? "rule v6" : "rule") + arguments();
         }
     }
 
     /**
-     * A route on a connector that passes packets from the overlay on to the node of its own cluster
-     * that has the prefix. It applies only to packets that came from the overlay, so traffic within
-     * the cluster is not encapsulated. Both outer addresses are fabric addresses. The route is part
-     * of the plan, because the route of the outer packet selects the tunnel.
-     */
-    record InboundOverlayRoute(Cidr to, IpAddress outerSource, IpAddress outerDestination)
-            implements IpResource {
-        @Override
-        public String key() {
-            return "inbound " + to + " from " + outerSource + " to " + outerDestination;
-        }
-    }
-
-    /** A routing rule that applies the {@link InboundOverlayRoute}s to packets from the overlay. */
-    record InboundOverlayRule(boolean v6, int priority) implements Rule {
-        @Override
-        public String key() {
-            return "inbound-rule " + (v6 ? "v6" : "v4") + " priority " + priority;
-        }
-    }
-
-    /** A route that sends only probes, of any size, to a peer through an established tunnel. */
-    record ProbeRoute(IpAddress to, String device, IpAddress source) implements IpResource {
-        @Override
-        public String key() {
-            return "probed " + to + " dev " + device + " src " + source;
-        }
-    }
-
-    /**
-     * A route to an edge's pods on a node that runs another CNI plugin, for packets that none of
-     * the node's own tunnels match. It takes precedence over that plugin's routes, which could send
-     * the packets to the edge unencrypted.
+     * A route. A number that is 0 leaves the kernel's default in place.
      *
-     * @param hop the next hop, or null to make the prefix unreachable
+     * @param device the outgoing device, or null to make the prefix unreachable
+     * @param via the router, which is assumed to be on the link
+     * @param source the source address of packets from the host itself
+     * @param mtu the path MTU in bytes
+     * @param tos the TOS value that packets must have to use the route
+     * @param encapsulation the outer addresses of a route into the {@link OverlayDevice}
      */
-    record EdgeRoute(Cidr to, @Nullable NextHop hop) implements IpResource {
+    record Route(
+            Cidr to,
+            int table,
+            long metric,
+            int tos,
+            @Nullable String device,
+            @Nullable IpAddress via,
+            @Nullable IpAddress source,
+            int mtu,
+            @Nullable Encapsulation encapsulation)
+            implements IpResource {
+
+        /**
+         * Makes a prefix unreachable unless another route matches, so that its traffic fails
+         * closed.
+         */
+        public static Route unreachable(Cidr to) {
+            return new Route(to, MAIN_TABLE, UNREACHABLE_METRIC, 0, null, null, null, 0, null);
+        }
+
+        /**
+         * Sends a service CIDR to Selvedge's own device, so that packets from the host itself reach
+         * the service NAT rules.
+         */
+        public static Route toDevice(Cidr to, String device) {
+            return new Route(to, MAIN_TABLE, 0, 0, device, null, null, 0, null);
+        }
+
+        /** Sends packets for a peer's prefix through a healthy tunnel. */
+        public static Route path(Cidr to, String device, IpAddress source) {
+            return new Route(to, PATH_TABLE, 0, 0, device, null, source, 0, null);
+        }
+
+        /** Sends only probes, of any size, to a peer through an established tunnel. */
+        public static Route probe(IpAddress to, String device, IpAddress source) {
+            return new Route(to.asCidr(), PROBE_TABLE, 0, 0, device, null, source, 0, null);
+        }
+
+        /**
+         * Leads to an edge's pods on a node that runs another CNI plugin, for packets that none of
+         * the node's own tunnels match. It takes precedence over that plugin's routes, which could
+         * send the packets to the edge unencrypted.
+         *
+         * @param hop the next hop, or null to make the prefix unreachable
+         */
+        public static Route edge(Cidr to, @Nullable NextHop hop) {
+            return hop == null
+                    ? new Route(to, EDGE_TABLE, 0, 0, null, null, null, 0, null)
+                    : new Route(
+                            to, EDGE_TABLE, 0, 0, hop.device(), hop.via(), hop.source(), 0, null);
+        }
+
+        /** Sends packets through a specific uplink. */
+        public static Route uplink(Cidr to, int table, Uplink uplink) {
+            return new Route(
+                    to,
+                    table,
+                    UPLINK_METRIC,
+                    0,
+                    uplink.device(),
+                    uplink.router(),
+                    uplink.address(),
+                    0,
+                    null);
+        }
+
+        /**
+         * Sends packets for a prefix of a remote cluster into the overlay. Like a {@link #path},
+         * the route depends on the health of tunnels and is not part of the plan. The outer packet
+         * is routed like any other packet, so a route must lead {@code outerDestination} into a
+         * tunnel.
+         *
+         * <p>An edge, or a cloud node whose CNI plugin is Selvedge, sends from its fabric address
+         * to that of a connector. A connector sends from its control address to that of a connector
+         * of the remote cluster or the host, or from its fabric address to another connector of its
+         * own cluster.
+         *
+         * <p>A route to a control address applies only to probes, which verify that the host relays
+         * between two members. All other packets for the address use its own tunnel.
+         *
+         * @param source a local address in the cluster's pod CIDRs and in the IP family of {@code
+         *     to}; null if the node has none
+         */
+        public static Route overlay(
+                Cidr to,
+                IpAddress outerSource,
+                IpAddress outerDestination,
+                @Nullable IpAddress source) {
+            int tos = ClusterAdmission.CONTROL_RANGE.contains(to) ? PROBE_TOS : 0;
+            return new Route(
+                    to,
+                    PATH_TABLE,
+                    0,
+                    tos,
+                    OVERLAY_DEVICE,
+                    null,
+                    source,
+                    OVERLAY_MTU,
+                    new Encapsulation(outerSource, outerDestination));
+        }
+
+        /**
+         * Passes packets from the overlay on from a connector to the node of its own cluster that
+         * has the prefix. Traffic within the cluster does not use the route. Both outer addresses
+         * are fabric addresses. The route is part of the plan, because the route of the outer
+         * packet selects the tunnel.
+         */
+        public static Route inboundOverlay(
+                Cidr to, IpAddress outerSource, IpAddress outerDestination) {
+            return new Route(
+                    to,
+                    INBOUND_OVERLAY_TABLE,
+                    0,
+                    0,
+                    OVERLAY_DEVICE,
+                    null,
+                    null,
+                    OVERLAY_MTU,
+                    new Encapsulation(outerSource, outerDestination));
+        }
+
+        public Route withMtu(int newMtu) {
+            return new Route(to, table, metric, tos, device, via, source, newMtu, encapsulation);
+        }
+
+        public Route withDevice(String newDevice) {
+            return new Route(to, table, metric, tos, newDevice, via, source, mtu, encapsulation);
+        }
+
+        /** Returns whether this is an {@link #unreachable} route. */
+        public boolean failsClosed() {
+            return equals(unreachable(to));
+        }
+
+        /** Returns the next hop, or null if the route has no router. */
+        public @Nullable NextHop nextHop() {
+            return via == null || device == null || source == null
+                    ? null
+                    : new NextHop(via, device, source);
+        }
+
+        /**
+         * Returns the fields that identify the route in the kernel, in the syntax of ip-route(8). A
+         * route replaces another route with the same identity.
+         */
+        public String identity() {
+            return to
+                    + tosArgument(tos)
+                    + (table == MAIN_TABLE ? "" : " table " + table)
+                    + (metric == 0 ? "" : " metric " + metric);
+        }
+
+        /** Returns the arguments of ip-route(8) that select this route for deletion. */
+        public String selector() {
+            return device == null ? "unreachable " + identity() : identity() + " dev " + device;
+        }
+
+        /**
+         * Returns the route in the syntax of ip-route(8). The MTU of the overlay is locked, so a
+         * tunnel with a smaller MTU fragments the outer packets. Only the first node of a path then
+         * has to report a packet as too big, and no ICMP error has to cross into another cluster.
+         */
+        public String arguments() {
+            return selector()
+                    + (via == null ? "" : " via " + via + " onlink")
+                    + argument("src", source)
+                    + (mtu == 0 ? "" : (encapsulation == null ? " mtu " : " mtu lock ") + mtu)
+                    + (encapsulation == null ? "" : encapsulation.arguments());
+        }
+
         @Override
         public String key() {
-            return "edge " + to + " " + (hop == null ? "unreachable" : hop.ipRouteArgs());
+            return "route " + arguments();
         }
     }
 
@@ -272,58 +376,42 @@ public sealed interface IpResource extends HostResource {
      * The next hop of a route: the router, the device, and the source address for packets from the
      * host itself.
      */
-    record NextHop(IpAddress via, String device, IpAddress source) {
-        /** Returns the next hop in the syntax of ip-route(8). */
-        public String ipRouteArgs() {
-            return "via " + via + " dev " + device + " src " + source;
+    record NextHop(IpAddress via, String device, IpAddress source) {}
+
+    /** The outer addresses of the packets that a route sends into the overlay. */
+    record Encapsulation(IpAddress source, IpAddress destination) {
+        private String arguments() {
+            return (source.isV6() ? " encap ip6" : " encap ip")
+                    + " id 1 src "
+                    + source
+                    + " dst "
+                    + destination;
         }
     }
 
-    /** A route through a specific uplink. */
-    record UplinkRoute(Cidr to, int table, Uplink uplink) implements IpResource {
-        @Override
-        public String key() {
-            return "uplink " + to + " table " + table + " " + uplink.ipRouteArgs();
-        }
+    private static String argument(String name, @Nullable Object value) {
+        return value == null ? "" : " " + name + " " + value;
     }
 
-    /**
-     * A routing rule that looks up packets with an uplink's source address in that uplink's table.
-     */
-    record SourceRule(IpAddress from, int table, int priority) implements Rule {
-        @Override
-        public String key() {
-            return "source " + from + " lookup " + table + " priority " + priority;
-        }
-    }
-
-    /** A routing rule that uses all routes of the main table except its default routes. */
-    record NonDefaultRoutesRule(boolean v6, int priority) implements Rule {
-        @Override
-        public String key() {
-            return "specific " + (v6 ? "v6" : "v4") + " priority " + priority;
-        }
+    private static String tosArgument(int tos) {
+        return tos == 0 ? "" : " tos 0x" + Integer.toHexString(tos);
     }
 
     /**
-     * A fail-closed route that makes a prefix unreachable unless a tunnel route matches. It is
-     * installed in the main table with the highest metric.
+     * The VXLAN-GPE device {@link HostNetworkSettings#OVERLAY_DEVICE}, which encapsulates pod
+     * traffic between clusters. It has no addresses, because each route names the outer addresses.
      */
-    record UnreachableRoute(Cidr to) implements IpResource {
-        @Override
-        public String key() {
-            return "unreachable " + to;
+    record OverlayDevice() implements IpResource {
+        /**
+         * Returns whether the node has the device, and may thus have {@link Route#overlay} routes.
+         */
+        public static boolean isPlanned(Plan plan) {
+            return plan.ip().containsKey(new OverlayDevice().key());
         }
-    }
 
-    /**
-     * A route that sends a service CIDR to Selvedge's own device, so that packets from the host
-     * itself reach the service NAT rules.
-     */
-    record DeviceRoute(Cidr to, String device) implements IpResource {
         @Override
         public String key() {
-            return "route " + to + " dev " + device;
+            return "overlay-device";
         }
     }
 

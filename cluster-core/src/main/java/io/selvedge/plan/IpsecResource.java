@@ -209,7 +209,12 @@ public sealed interface IpsecResource extends HostResource {
 
         @Override
         public String key() {
-            return "connection " + name();
+            return key(name);
+        }
+
+        /** Returns the resource key of the connection with the given name. */
+        public static String key(String name) {
+            return "connection " + name;
         }
 
         /**

@@ -4,6 +4,7 @@ package io.selvedge.plan;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
+import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpsecResource.Connection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +29,7 @@ public record PeerPlan(
         List<IpAddress> pods,
         PathType via,
         @Nullable Connection connection,
-        List<IpResource.PathRoute> routes,
+        List<Route> routes,
         PlanReason reason,
         AlternatePaths alternates) {
     public PeerPlan {
@@ -132,7 +133,7 @@ public record PeerPlan(
     }
 
     /** Returns the route to the probed {@link #address}, or null if no tunnel is planned. */
-    public IpResource.@Nullable PathRoute probedRoute() {
+    public IpResource.@Nullable Route probedRoute() {
         return routes.stream()
                 .filter(route -> route.to().contains(address))
                 .findFirst()

@@ -13,7 +13,7 @@ import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.IpResource.PathRoute;
+import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.Selectors;
 import io.selvedge.replication.trust.ClusterSetView;
@@ -171,7 +171,7 @@ final class RemoteEdgePlanner {
                 var route = peer.probedRoute();
                 if (connection != null && route != null) {
                     direct.put(connection.key(), new PlannedResource<>(connection, peer.reason()));
-                    BaseNodePlan.probeRules(route.source(), config)
+                    BaseNodePlan.probeRules(Objects.requireNonNull(route.source()), config)
                             .forEach(rule ->
                                     ip.put(rule.key(), new PlannedResource<>(rule, probes)));
                 }
@@ -281,19 +281,16 @@ final class RemoteEdgePlanner {
          * Returns the routes into the tunnel. They are more specific than the routes into the
          * overlay, and have the same MTU, so that a fallback does not affect a connection.
          */
-        private List<PathRoute> routes(Subject edge, Selectors selectors) {
+        private List<Route> routes(Subject edge, Selectors selectors) {
             var overlay = Cidr.merged(cluster(in.set(), edge.cluster()).admission().podCidrs());
-            var routes = new ArrayList<PathRoute>();
+            var routes = new ArrayList<Route>();
             for (var cidr : selectors.remote()) {
                 var source = Cidr.gatewayFor(cidr.base(), selectors.local()).orElseThrow();
                 int length = cidr.length() + (overlay.contains(cidr) ? 1 : 0);
                 for (int i = 0; length <= cidr.base().bits() && i < cidr.blocks(length); i++) {
                     routes.add(
-                            new PathRoute(
-                                    cidr.block(length, i),
-                                    config.directDevice(),
-                                    source,
-                                    HostNetworkSettings.OVERLAY_MTU));
+                            Route.path(cidr.block(length, i), config.directDevice(), source)
+                                    .withMtu(HostNetworkSettings.OVERLAY_MTU));
                 }
             }
             return routes;

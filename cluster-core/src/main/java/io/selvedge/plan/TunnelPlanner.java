@@ -5,7 +5,7 @@ package io.selvedge.plan;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
-import io.selvedge.plan.IpResource.PathRoute;
+import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.Selectors;
 import io.selvedge.plan.PeerPlan.Kind;
@@ -119,7 +119,7 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostNetworkSettings confi
             records.addAll(List.of(here.grant().record(), there.grant().record()));
         }
         var routes = routes(here, remote, config.directDevice());
-        var edgeRelayRoutes = community ? routes : List.<PathRoute>of();
+        var edgeRelayRoutes = community ? routes : List.<Route>of();
         var plain = DirectPath.between(here, there);
         var path = plain == null && community ? DirectPath.withHolePunching(here, there) : plain;
         if (path == null) {
@@ -214,7 +214,7 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostNetworkSettings confi
             TunnelEnd there,
             PathType via,
             @Nullable Connection connection,
-            List<PathRoute> routes,
+            List<Route> routes,
             PlanReason reason,
             AlternatePaths alternates) {
         return new PeerPlan(
@@ -232,12 +232,12 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostNetworkSettings confi
                 alternates);
     }
 
-    private List<PathRoute> routes(TunnelEnd here, SortedSet<Cidr> remote, String device) {
-        var routes = new ArrayList<PathRoute>();
+    private List<Route> routes(TunnelEnd here, SortedSet<Cidr> remote, String device) {
+        var routes = new ArrayList<Route>();
         for (var cidr : remote) {
             var source = source(here, cidr);
             if (source.isV6() == cidr.isV6()) {
-                routes.add(new PathRoute(cidr, device, source));
+                routes.add(Route.path(cidr, device, source));
             }
         }
         return routes;

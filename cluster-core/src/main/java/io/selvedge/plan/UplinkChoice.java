@@ -6,6 +6,8 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Subject;
+import io.selvedge.plan.IpResource.Route;
+import io.selvedge.plan.IpResource.Rule;
 import io.selvedge.plan.IpsecResource.Connection;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -186,7 +188,7 @@ public record UplinkChoice(
                                 .filter(uplink -> uplink.address().isV6() == to.isV6())
                                 .forEach(uplink ->
                                         put(
-                                                new IpResource.UplinkRoute(
+                                                Route.uplink(
                                                         to.asCidr(),
                                                         HostNetworkSettings.UPLINK_TABLE,
                                                         uplink),
@@ -199,11 +201,10 @@ public record UplinkChoice(
         for (var uplink : managed) {
             boolean v6 = uplink.address().isV6();
             int table = HostNetworkSettings.uplinkTable(uplink.device());
-            rules.add(new IpResource.NonDefaultRoutesRule(v6, PRIORITY));
-            rules.add(new IpResource.UplinkRoute(Cidr.of(uplink.address(), 0), table, uplink));
-            rules.add(new IpResource.SourceRule(uplink.address(), table, PRIORITY + 1));
-            rules.add(
-                    new IpResource.RuleToTable(v6, HostNetworkSettings.UPLINK_TABLE, PRIORITY + 2));
+            rules.add(Rule.nonDefaultRoutes(v6, PRIORITY));
+            rules.add(Route.uplink(Cidr.of(uplink.address(), 0), table, uplink));
+            rules.add(Rule.fromSource(uplink.address(), table, PRIORITY + 1));
+            rules.add(Rule.toTable(v6, HostNetworkSettings.UPLINK_TABLE, PRIORITY + 2));
         }
         return rules;
     }

@@ -22,8 +22,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests planning when the cloud nodes use another CNI plugin. */
 class CloudAccessPlannerTest {
 
-    private static final String ROUTE = "edge 10.0.2.0/24 via 10.0.0.0 dev flannel.1 src 10.0.1.1";
-    private static final String UNREACHABLE = "edge 10.0.2.0/24 unreachable";
+    private static final String ROUTE =
+            "route 10.0.2.0/24 table 223 dev flannel.1 via 10.0.0.0 onlink src 10.0.1.1";
+    private static final String UNREACHABLE = "route unreachable 10.0.2.0/24 table 223";
 
     private final View view = FlannelFabric.view(2);
 
@@ -60,7 +61,8 @@ class CloudAccessPlannerTest {
     void leavesCloudPodsAndServicesUnmanagedWithOrWithoutGrant(int node) {
         var plan = plan(node, view);
         assertThat(plan.cni()).isEmpty();
-        assertThat(plan.ip().keySet()).noneMatch(key -> key.matches("(bridge|probe|route) .*"));
+        assertThat(plan.ip().keySet())
+                .noneMatch(key -> key.matches("(bridge|probe) .*|route \\S+ dev .*"));
         assertThat(plan.filter().keySet())
                 .noneMatch(key -> key.matches("(own|services) .*|cluster 10.0.[01].0/.*"));
     }

@@ -25,6 +25,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.plan.FilterResource.OverlaySender;
+import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import io.selvedge.replication.trust.View;
 import java.util.List;
@@ -94,8 +95,9 @@ class ClusterSetPlannerTest {
                                     ? new OverlayTranslation(
                                             member.translation(), member.admission().podCidrs())
                                     : null);
-            assertThat(all(plan, IpResource.UnreachableRoute.class))
-                    .map(IpResource.UnreachableRoute::to)
+            assertThat(all(plan, Route.class))
+                    .filteredOn(Route::failsClosed)
+                    .map(Route::to)
                     .containsAll(member.translation().aliases().keySet())
                     .containsAll(member.translation().own().values());
             assertThat(all(HOST.plan(node, HOST.joined(members)), FilterResource.FixedRules.class))
@@ -124,8 +126,9 @@ class ClusterSetPlannerTest {
             var view = translatedByHost("10.101.0.0/24", exposed);
 
             assertThat(view.clusterSet().translation().translates()).isTrue();
-            assertThat(all(MEMBER.plan(EDGE, view), IpResource.UnreachableRoute.class))
-                    .map(IpResource.UnreachableRoute::to)
+            assertThat(all(MEMBER.plan(EDGE, view), Route.class))
+                    .filteredOn(Route::failsClosed)
+                    .map(Route::to)
                     .noneMatch(Cidr.parse(exposed)::overlaps);
         }
     }
@@ -157,8 +160,9 @@ class ClusterSetPlannerTest {
         for (var cluster : List.of(MEMBER, FLANNEL)) {
             var view = cluster.joined();
             for (int node : List.of(CONNECTOR, EDGE, OTHER_EDGE, AGENT, 99)) {
-                assertThat(all(cluster.plan(node, view), IpResource.UnreachableRoute.class))
-                        .map(IpResource.UnreachableRoute::to)
+                assertThat(all(cluster.plan(node, view), Route.class))
+                        .filteredOn(Route::failsClosed)
+                        .map(Route::to)
                         .contains(ClusterAdmission.CONTROL_RANGE)
                         .containsAll(view.clusterSet().remoteCidrs());
             }
@@ -187,8 +191,9 @@ class ClusterSetPlannerTest {
                 for (int node : List.of(CONNECTOR, EDGE, OTHER_EDGE, AGENT, 99)) {
                     var plan = cluster.plan(node, view);
 
-                    assertThat(all(plan, IpResource.UnreachableRoute.class))
-                            .map(IpResource.UnreachableRoute::to)
+                    assertThat(all(plan, Route.class))
+                            .filteredOn(Route::failsClosed)
+                            .map(Route::to)
                             .containsAll(remote);
                     assertThat(all(plan, FilterResource.ClusterCidr.class))
                             .map(FilterResource.ClusterCidr::cidr)
@@ -242,8 +247,9 @@ class ClusterSetPlannerTest {
                         FLANNEL.range(true),
                         Cidr.parse("244.0.0.0/16"),
                         Cidr.parse("244.2.0.0/16"));
-        assertThat(all(plan, IpResource.InboundOverlayRoute.class))
-                .map(IpResource.InboundOverlayRoute::outerDestination)
+        assertThat(all(plan, Route.class))
+                .filteredOn(route -> route.table() == HostNetworkSettings.INBOUND_OVERLAY_TABLE)
+                .map(route -> Objects.requireNonNull(route.encapsulation()).destination())
                 .containsOnly(
                         MEMBER.fabricAddress(EDGE),
                         MEMBER.fabricAddress(AGENT),
@@ -303,8 +309,7 @@ class ClusterSetPlannerTest {
         var plan = planner.next(view);
 
         assertThat(plan).isEqualTo(MEMBER.plan(CONNECTOR, view));
-        assertThat(plan.ip())
-                .containsKey(new IpResource.UnreachableRoute(FLANNEL.range(false)).key());
+        assertThat(plan.ip()).containsKey(Route.unreachable(FLANNEL.range(false)).key());
         assertThat(allows(plan, MEMBER.pods(EDGE, false), FLANNEL.pods(EDGE, false))).isFalse();
         assertThat(sources(plan, FLANNEL.controlAddress(CONNECTOR))).isEmpty();
         assertThat(sources(plan, HOST.controlAddress(CONNECTOR)))

@@ -9,11 +9,14 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
+import io.selvedge.plan.IpResource.Route;
+import io.selvedge.plan.IpResource.Rule;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.replication.record.DecodedRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import net.jqwik.api.Arbitraries;
@@ -81,12 +84,13 @@ class InstallableProperties {
                 if (connection != null) {
                     assertValidSelectors(connection, own);
                     assertThat(peer.routes())
-                            .extracting(IpResource.PathRoute::to)
+                            .extracting(Route::to)
                             .containsAll(connection.remoteSelectors());
                 }
                 assertThat(peer.routes())
                         .allSatisfy(route -> {
-                            assertThat(route.source().isV6()).isEqualTo(route.to().isV6());
+                            assertThat(Objects.requireNonNull(route.source()).isV6())
+                                    .isEqualTo(route.to().isV6());
                             assertThat(own).contains(route.source());
                             assertThat(plan.ip()).containsKey(pathRuleKey(route.to().isV6()));
                         });
@@ -122,7 +126,7 @@ class InstallableProperties {
         assertThat(plan.peers()).isEmpty();
         assertThat(plan.ip().keySet())
                 .noneMatch(key -> key.contains("fd"))
-                .contains("unreachable 10.244.0.0/16");
+                .contains("route unreachable 10.244.0.0/16 metric 4278198272");
     }
 
     /**
@@ -147,8 +151,7 @@ class InstallableProperties {
      * never consulted.
      */
     private static String pathRuleKey(boolean v6) {
-        return new IpResource.RuleToTable(
-                        v6, HostNetworkSettings.PATH_TABLE, HostNetworkSettings.PATH_PRIORITY)
+        return Rule.toTable(v6, HostNetworkSettings.PATH_TABLE, HostNetworkSettings.PATH_PRIORITY)
                 .key();
     }
 

@@ -243,7 +243,9 @@ class PlanProperties {
         known.add(fabric.records().getFirst());
         var plan = Fabrics.plan(1, Fabrics.view(known));
         assertThat(plan.ip())
-                .containsKeys("unreachable 10.244.0.0/16", "unreachable 100.71.0.0/16");
+                .containsKeys(
+                        "route unreachable 10.244.0.0/16 metric 4278198272",
+                        "route unreachable 100.71.0.0/16 metric 4278198272");
         assertThat(plan.filter()).containsKeys("cluster 10.244.0.0/16", "services 10.96.0.0/16");
     }
 
@@ -268,12 +270,20 @@ class PlanProperties {
             @ForAll("worlds") GeneratedFabric from, @ForAll("worlds") GeneratedFabric to) {
         var before = Fabrics.plan(1, Fabrics.view(from.records())).direct();
         var after = Fabrics.plan(1, Fabrics.view(to.records())).direct();
-        var diff = HostResourceDiff.between(new TreeSet<>(before.keySet()), after);
+        var diff =
+                HostResourceDiff.between(
+                        before.values().stream().map(PlannedResource::resource).toList(), after);
         var applied = new TreeSet<>(before.keySet());
-        applied.removeAll(diff.remove());
+        applied.removeAll(HostResource.keys(diff.remove()));
         diff.add().forEach(planned -> applied.add(planned.resource().key()));
         assertThat(applied).isEqualTo(after.keySet());
-        assertThat(HostResourceDiff.between(new TreeSet<>(after.keySet()), after).isEmpty())
+        assertThat(
+                        HostResourceDiff.between(
+                                        after.values().stream()
+                                                .map(PlannedResource::resource)
+                                                .toList(),
+                                        after)
+                                .isEmpty())
                 .isTrue();
         assertThat(diff.size())
                 .as("minimal")

@@ -9,6 +9,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
+import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpsecResource.Connection;
 import java.util.List;
 import java.util.Map;
@@ -61,7 +62,7 @@ class UplinkChoiceTest {
         assertThat(moved.direct()).isEqualTo(plan.direct());
         assertThat(moved.ip())
                 .containsKey(
-                        new IpResource.UplinkRoute(
+                        Route.uplink(
                                         Fabrics.underlay(0).asCidr(),
                                         HostNetworkSettings.UPLINK_TABLE,
                                         V4)

@@ -200,11 +200,11 @@ public final class ClusterPathSelector {
                         established.put(tunnel.address(), usable.getLast());
                         probe(kind, tunnel);
                         add(
-                                new IpResource.PathRoute(
-                                        tunnel.address().asCidr(),
-                                        HostNetworkSettings.RELAY_DEVICE,
-                                        controlAddress(),
-                                        mtus.getOrDefault(tunnel.address(), 0)),
+                                IpResource.Route.path(
+                                                tunnel.address().asCidr(),
+                                                HostNetworkSettings.RELAY_DEVICE,
+                                                controlAddress())
+                                        .withMtu(mtus.getOrDefault(tunnel.address(), 0)),
                                 "the tunnel to %s is established".formatted(tunnel.id()));
                     }
                     if (link.direct().isHealthy()) {
@@ -303,7 +303,7 @@ public final class ClusterPathSelector {
                 }
                 if (hop != null && IpResource.OverlayDevice.isPlanned(plan)) {
                     add(
-                            new IpResource.OverlayRoute(
+                            IpResource.Route.overlay(
                                     tunnel.address().asCidr(), hop.from(), hop.to(), null),
                             "probes verify that the host relays to cluster " + cluster.name());
                 }
@@ -370,7 +370,7 @@ public final class ClusterPathSelector {
                                     .filter(each -> each.isV6() == prefix.isV6())
                                     .findFirst();
                     add(
-                            new IpResource.OverlayRoute(
+                            IpResource.Route.overlay(
                                     prefix, hop.from(), hop.to(), source.orElse(null)),
                             "cluster %s is reached through %s"
                                     .formatted(cluster.name(), hop.name()));

@@ -26,8 +26,7 @@ import io.selvedge.paths.nat.TcpFallback;
 import io.selvedge.paths.sa.SaReconciler;
 import io.selvedge.paths.select.PathStateMachine.State;
 import io.selvedge.plan.IpResource;
-import io.selvedge.plan.IpResource.PathRoute;
-import io.selvedge.plan.IpResource.ProbeRoute;
+import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
 import io.selvedge.plan.Plan;
@@ -208,7 +207,7 @@ public final class PathSelector {
     }
 
     private static void addRoutes(
-            List<PathRoute> toAdd,
+            List<Route> toAdd,
             String cause,
             PeerPlan peer,
             Map<String, PlannedResource<IpResource>> routes) {
@@ -261,7 +260,7 @@ public final class PathSelector {
                         .filter(IkeSas::isConnecting)
                         .filter(IkeSa::initiator)
                         .anyMatch(each -> !each.connection().equals(planned.name()))
-                && routesTo(peer).stream().noneMatch(route -> isInstalled(route, observed))
+                && routesTo(peer).stream().noneMatch(observed::isInstalled)
                 && isRelayUp();
     }
 
@@ -269,8 +268,7 @@ public final class PathSelector {
      * Returns the route that sends probes through the tunnel's device before other traffic uses the
      * tunnel.
      */
-    private static List<ProbeRoute> probeRoutes(
-            Plan plan, PeerPlan peer, List<PathRoute> daemonRoutes) {
+    private static List<Route> probeRoutes(Plan plan, PeerPlan peer, List<Route> daemonRoutes) {
         var own = plan.ownAddress();
         return own == null
                 ? List.of()
@@ -278,14 +276,16 @@ public final class PathSelector {
                         .filter(route -> route.to().contains(peer.address()))
                         .limit(1)
                         .map(route ->
-                                new ProbeRoute(
+                                Route.probe(
                                         peer.address(),
-                                        route.device(),
-                                        peer.isRemoteEdge() ? route.source() : own))
+                                        Objects.requireNonNull(route.device()),
+                                        peer.isRemoteEdge()
+                                                ? Objects.requireNonNull(route.source())
+                                                : own))
                         .toList();
     }
 
-    private static PlannedResource<IpResource> route(ProbeRoute route) {
+    private static PlannedResource<IpResource> route(Route route) {
         return new PlannedResource<>(
                 route,
                 new PlanReason(
@@ -304,7 +304,7 @@ public final class PathSelector {
         }
     }
 
-    private List<PathRoute> routesTo(PeerPlan peer) {
+    private List<Route> routesTo(PeerPlan peer) {
         int mtu = pathMtus.getOrDefault(peer.address(), 0);
         return mtu == 0
                 ? peer.routes()
@@ -312,15 +312,6 @@ public final class PathSelector {
                         .map(route ->
                                 route.mtu() == 0 || mtu < route.mtu() ? route.withMtu(mtu) : route)
                         .toList();
-    }
-
-    /** Returns whether the route is installed, with any MTU. */
-    private static boolean isInstalled(PathRoute route, ObservedPaths observed) {
-        var routeKey = route.withMtu(0).key();
-        var first = observed.routes().tailSet(routeKey);
-        return !first.isEmpty()
-                && (first.getFirst().equals(routeKey)
-                        || first.getFirst().startsWith(routeKey + " mtu "));
     }
 
     /** Records that a peer's IKE daemon replied to an IKE probe. */
@@ -393,13 +384,13 @@ public final class PathSelector {
     }
 
     /** Returns the routes to a peer that should use its direct tunnels. */
-    private List<PathRoute> directRoutes(
+    private List<Route> directRoutes(
             Plan plan,
             PeerPlan peer,
             ObservedPaths observed,
             long now,
             Map<String, String> abandoned) {
-        var before = routesTo(peer).stream().filter(route -> isInstalled(route, observed)).toList();
+        var before = routesTo(peer).stream().filter(observed::isInstalled).toList();
         var tunnels = PeerSas.with(peer, observed);
         if (!tunnels.isEstablished()) {
             probedSaIds.remove(peer.name());

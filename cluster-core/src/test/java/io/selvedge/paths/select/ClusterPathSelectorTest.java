@@ -19,7 +19,7 @@ import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.liveness.ProbeLog;
-import io.selvedge.plan.IpResource;
+import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.Plan;
 import io.selvedge.testing.TestConnectors;
@@ -135,9 +135,10 @@ class ClusterPathSelectorTest {
     private @Nullable IpAddress nextHop() {
         return decision.routes().values().stream()
                 .map(each ->
-                        each.resource() instanceof IpResource.OverlayRoute route
+                        each.resource() instanceof Route route
+                                        && route.encapsulation() != null
                                         && route.to().equals(SUZHOU.podCidr())
-                                ? route.outerDestination()
+                                ? route.encapsulation().destination()
                                 : null)
                 .filter(Objects::nonNull)
                 .findFirst()
@@ -182,12 +183,11 @@ class ClusterPathSelectorTest {
 
             assertThat(step().routes().values())
                     .map(each -> each.resource())
-                    .filteredOn(
-                            each -> each instanceof IpResource.PathRoute route && route.mtu() > 0)
-                    .map(each ->
-                            ((IpResource.PathRoute) each).to()
-                                    + " "
-                                    + ((IpResource.PathRoute) each).mtu())
+                    .filteredOn(each ->
+                            each instanceof Route route
+                                    && route.encapsulation() == null
+                                    && route.mtu() > 0)
+                    .map(each -> ((Route) each).to() + " " + ((Route) each).mtu())
                     .isEqualTo(mtu == 0 ? List.of() : List.of(SUZHOU1.asCidr() + " 1280"));
         }
     }

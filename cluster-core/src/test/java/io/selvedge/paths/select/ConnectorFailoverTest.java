@@ -357,7 +357,7 @@ class ConnectorFailoverTest {
 
         var nothing = new ObservedPaths(List.of(), List.of(), new TreeSet<>());
         assertThat(logic.step(failedOver, nothing, 20_000).routes().keySet())
-                .anyMatch(route -> route.startsWith("path " + Fabrics.pods(1)));
+                .anyMatch(route -> route.startsWith("route " + Fabrics.pods(1) + " table 219"));
         assertThat(logic.step(active, nothing, 21_000).routes())
                 .as("otherwise two connectors would forward packets in a loop")
                 .isEmpty();

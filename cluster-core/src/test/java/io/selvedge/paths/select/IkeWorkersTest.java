@@ -13,9 +13,10 @@ import io.selvedge.paths.liveness.StaleSaDetector;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IkeWorkerBypassRewriter;
 import io.selvedge.plan.IkeWorkerDaemon;
-import io.selvedge.plan.IpResource.PathRoute;
+import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.Selectors;
 import io.selvedge.plan.Plan;
@@ -181,7 +182,8 @@ class IkeWorkersTest {
     private Stream<String> devices(IkeSa... established) {
         return logic.step(connector, observe(established), 0).routes().values().stream()
                 .flatMap(each ->
-                        each.resource() instanceof PathRoute route
+                        each.resource() instanceof Route route
+                                        && route.table() == HostNetworkSettings.PATH_TABLE
                                 ? Stream.of(route.device())
                                 : Stream.empty());
     }

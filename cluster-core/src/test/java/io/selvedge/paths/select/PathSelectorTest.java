@@ -23,6 +23,7 @@ import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.IpResource;
+import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
@@ -127,7 +128,7 @@ class PathSelectorTest {
         var toConnector = peer(0).routes().stream().map(IpResource::key).toList();
         assertThat(toConnector).isNotEmpty();
         assertThat(step(direct, none(), 0).routes().keySet()).containsAll(toConnector);
-        var cutOff = logic.step(plan, new ObservedPaths(List.of(), direct, none()), 100);
+        var cutOff = logic.step(plan, new ObservedPaths(List.of(), direct, List.of()), 100);
         assertThat(cutOff.routes().keySet()).doesNotContainAnyElementsOf(toConnector);
     }
 
@@ -139,7 +140,7 @@ class PathSelectorTest {
     void usesConnectorTunnelWhenPlansDiffer() {
         var previous = other(1, "node0-" + keys(0) + "0123456789abcdef");
         for (var tunnel : List.of(previous, partial(1, connection(0)))) {
-            logic.step(plan, new ObservedPaths(List.of(tunnel), List.of(), none()), 0);
+            logic.step(plan, new ObservedPaths(List.of(tunnel), List.of(), List.of()), 0);
             assertThat(path(0))
                     .returns(PathType.DIRECT, PeerPath::type)
                     .returns(State.UP, PeerPath::state);
@@ -149,14 +150,18 @@ class PathSelectorTest {
     @Test
     void routesCommonPrefixesOverPartialTunnelOnceVerified() {
         var partialSas = List.of(partial(2, connection(2)));
-        logic.step(plan, new ObservedPaths(List.of(), partialSas, none()), 0);
+        logic.step(plan, new ObservedPaths(List.of(), partialSas, List.of()), 0);
         assertThat(path(2).state()).isNotEqualTo(State.UP);
         probes.answered(PEER, 0, 100);
         probes.answered(PEER, 0, 300);
-        var decision = logic.step(plan, new ObservedPaths(List.of(), partialSas, none()), 300);
+        var decision = logic.step(plan, new ObservedPaths(List.of(), partialSas, List.of()), 300);
         assertThat(decision.routes().keySet())
-                .contains("path " + PEER + "/32 dev ipsec1 src " + Fabrics.fabricAddress(1))
-                .noneMatch(route -> route.startsWith("path 10."));
+                .contains(
+                        "route "
+                                + PEER
+                                + "/32 table 219 dev ipsec1 src "
+                                + Fabrics.fabricAddress(1))
+                .noneMatch(route -> route.startsWith("route 10."));
         assertThat(path(2).state()).isEqualTo(State.UP);
     }
 
@@ -180,9 +185,7 @@ class PathSelectorTest {
     /** Without the probe route, the tunnel could never be verified. */
     @Test
     void addsProbeRouteWhenTunnelIsEstablished() {
-        var probed =
-                new IpResource.ProbeRoute(
-                        PEER, "ipsec1", Objects.requireNonNull(plan.ownAddress()));
+        var probed = Route.probe(PEER, "ipsec1", Objects.requireNonNull(plan.ownAddress()));
         assertThat(step(direct, none(), 0).routes()).containsKey(probed.key());
         assertThat(step(List.of(), none(), 100).routes()).doesNotContainKey(probed.key());
     }
@@ -196,7 +199,8 @@ class PathSelectorTest {
         var limited = toPeers(step(direct, routes(), 100));
         assertThat(limited.keySet()).isNotEmpty().allMatch(key -> key.endsWith(" mtu 1280"));
         logic.setPathMtu(PEER, 0);
-        assertThat(toPeers(step(direct, new TreeSet<>(limited.keySet()), 60_000)))
+        var installed = limited.values().stream().map(PlannedResource::resource).toList();
+        assertThat(toPeers(logic.step(plan, new ObservedPaths(relay, direct, installed), 60_000)))
                 .containsOnlyKeys(routes());
     }
 
@@ -392,7 +396,7 @@ class PathSelectorTest {
         assertThat(routes()).hasSizeGreaterThan(1);
         assertThat(toPeers(step(List.of(previous(3)), first, 0))).containsOnlyKeys(first);
         assertThat(pathType()).as("the remaining prefixes use the relay").isEqualTo(PathType.RELAY);
-        logic.step(plan, new ObservedPaths(List.of(), List.of(previous(3)), first), 100);
+        logic.step(plan, new ObservedPaths(List.of(), List.of(previous(3)), installed(first)), 100);
         assertThat(pathType()).as("no relay is available").isEqualTo(PathType.DIRECT);
     }
 
@@ -465,7 +469,7 @@ class PathSelectorTest {
                         template.age(),
                         List.of());
         var both = List.of(late, up(2, connection(2)));
-        var probed = new IpResource.ProbeRoute(PEER, "ipsec1", Fabrics.fabricAddress(1)).key();
+        var probed = Route.probe(PEER, "ipsec1", Fabrics.fabricAddress(1)).key();
         assertThat(step(both, none(), 0).routes()).doesNotContainKey(probed);
         assertThat(step(both, routes(), 0).routes())
                 .as("a path that is already in use")
@@ -506,7 +510,7 @@ class PathSelectorTest {
                 List.of(
                         sa(3, planned.name(), planned, template, 1),
                         sa(4, other, planned, template, 0));
-        var observed = new ObservedPaths(List.of(), tunnels, none());
+        var observed = new ObservedPaths(List.of(), tunnels, List.of());
         var first = logic.step(peers, observed, 0);
         assertThat(deletions(first)).isEmpty();
         assertThat(first.actions())
@@ -558,7 +562,7 @@ class PathSelectorTest {
         var planned = Objects.requireNonNull(peer.connection());
         for (int round = 1; round <= 5; round++) {
             var sas = List.of(up(2, planned, round), up(5, planned, round));
-            var observed = new ObservedPaths(List.of(), sas, none());
+            var observed = new ObservedPaths(List.of(), sas, List.of());
 
             assertThat(logic.step(responder, observed, round * 10_000L).actions())
                     .allMatch(Initiate.class::isInstance);
@@ -599,11 +603,19 @@ class PathSelectorTest {
     }
 
     private PathDecision step(List<IkeSa> tunnels, SortedSet<String> routes, long now) {
-        return logic.step(plan, new ObservedPaths(relay, tunnels, routes), now);
+        return logic.step(plan, new ObservedPaths(relay, tunnels, installed(routes)), now);
+    }
+
+    /** Returns the planned routes that have the given keys. */
+    private List<Route> installed(SortedSet<String> keys) {
+        return plan.peers().values().stream()
+                .flatMap(peer -> peer.routes().stream())
+                .filter(route -> keys.contains(route.key()))
+                .toList();
     }
 
     private List<PathAction> actions(List<IkeSa> connectors, List<IkeSa> peers, long now) {
-        return logic.step(plan, new ObservedPaths(connectors, peers, none()), now).actions();
+        return logic.step(plan, new ObservedPaths(connectors, peers, List.of()), now).actions();
     }
 
     private PathDecision relayAnswers(int times) {
@@ -624,7 +636,7 @@ class PathSelectorTest {
     private SortedMap<String, PlannedResource<IpResource>> toPeers(PathDecision decision) {
         var routes = new TreeMap<>(decision.routes());
         peer(0).routes().forEach(route -> routes.remove(route.key()));
-        routes.keySet().removeIf(key -> key.startsWith("probed "));
+        routes.keySet().removeIf(key -> key.contains(" table 222 "));
         return routes;
     }
 

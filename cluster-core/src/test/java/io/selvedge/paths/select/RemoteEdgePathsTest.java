@@ -17,6 +17,7 @@ import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathDecision;
 import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.plan.IpResource;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.Selectors;
 import io.selvedge.plan.PeerPlan;
@@ -25,8 +26,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -38,7 +37,7 @@ class RemoteEdgePathsTest {
     private final ProbeLog probes = new ProbeLog();
     private final PathSelector logic = new PathSelector(probes);
     private final List<IkeSa> sas = new ArrayList<>();
-    private SortedSet<String> routes = new TreeSet<>();
+    private List<IpResource> routes = List.of();
     private Plan plan = plan(2, ClusterRoutes.State.DIRECT);
     private long now;
 
@@ -133,7 +132,7 @@ class RemoteEdgePathsTest {
         var decision =
                 logic.step(plan, new ObservedPaths(relays, sas, routes).matchedTo(plan), now);
         now += 200;
-        routes = new TreeSet<>(decision.routes().keySet());
+        routes = decision.routes().values().stream().map(each -> each.resource()).toList();
         for (var action : decision.actions()) {
             if (action instanceof PathAction.Terminate(var daemon, long id, _, _)
                     && daemon == PeerPlan.Daemon.DIRECT) {

@@ -29,6 +29,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpResource;
+import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.OverlayCluster;
 import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
@@ -432,11 +433,10 @@ class OverlayNetnsIT {
         assertThat(host.exec("ip route")).contains("unreachable 244.0.0.0/6");
 
         var route =
-                new IpResource.OverlayRoute(
-                        HOST.range(false), sending.control(), hostConnector.control(), null);
+                Route.overlay(HOST.range(false), sending.control(), hostConnector.control(), null);
         var planned = new PlannedResource<IpResource>(route, new PlanReason("test", List.of()));
         var paths = new PathRouteDriver(commands);
-        paths.apply(new HostResourceDiff<>(new TreeSet<>(), List.of(planned)));
+        paths.apply(new HostResourceDiff<>(List.of(), List.of(planned)));
         assertThat(paths.observe()).isEmpty();
     }
 }

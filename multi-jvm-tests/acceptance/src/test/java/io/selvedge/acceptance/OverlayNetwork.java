@@ -26,6 +26,7 @@ import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpResource;
+import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.OverlayCluster;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlanReason;
@@ -212,7 +213,7 @@ final class OverlayNetwork implements AutoCloseable {
         driver.apply(HostResourceDiff.between(driver.observe(), desired));
         var remaining = HostResourceDiff.between(driver.observe(), desired);
         assertThat(remaining.add()).isEmpty();
-        assertThat(remaining.remove()).allMatch(key -> key.startsWith("sysctl "));
+        assertThat(remaining.remove()).allMatch(IpResource.Sysctl.class::isInstance);
     }
 
     NetworkNamespace namespace() {
@@ -343,7 +344,7 @@ final class OverlayNetwork implements AutoCloseable {
                 boolean local = node.cluster.equals(cluster);
                 for (boolean v6 : List.of(false, true)) {
                     var route =
-                            new IpResource.OverlayRoute(
+                            Route.overlay(
                                     cluster.see(to, to.range(v6)),
                                     local ? fabric() : control(),
                                     local ? node.fabric() : node.control(),

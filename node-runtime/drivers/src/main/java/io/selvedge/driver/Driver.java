@@ -6,7 +6,7 @@ import io.selvedge.model.Problem;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import java.io.IOException;
-import java.util.SortedSet;
+import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,10 +26,10 @@ public interface Driver<R extends HostResource> {
     String name();
 
     /**
-     * Returns the {@link HostResource#key} of every managed resource that currently exists on the
-     * host.
+     * Returns every managed resource that currently exists on the host. A resource that cannot be
+     * read back completely may have another type than the planned resource with the same key.
      */
-    SortedSet<String> observe() throws IOException;
+    Collection<? extends HostResource> observe() throws IOException;
 
     /**
      * Describes foreign configuration on the host that prevents this driver's resources from

@@ -3,6 +3,7 @@
 package io.selvedge.driver;
 
 import io.selvedge.paths.IkeSa;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.IpsecResource;
 import java.io.IOException;
 import java.util.List;
@@ -13,6 +14,9 @@ import java.util.List;
  * outlives the JVM.
  */
 public interface IpsecBackend extends Driver<IpsecResource> {
+
+    @Override
+    List<HostResource> observe() throws IOException;
 
     /**
      * Returns all current IKE SAs of the daemon, including those of connections that are not in the

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -38,18 +37,13 @@ public abstract class DriverContract<R extends HostResource> {
      */
     protected abstract List<R> secondPlan();
 
-    /**
-     * Returns whether the resource with this key can be changed but never removed, such as a kernel
-     * setting.
-     */
-    protected boolean isPermanent(String key) {
+    /** Returns whether the resource can be changed but never removed, such as a kernel setting. */
+    protected boolean isPermanent(HostResource resource) {
         return false;
     }
 
-    /**
-     * Removes the resource with this key from the host without using the driver, to simulate drift.
-     */
-    protected abstract void drift(String key) throws IOException;
+    /** Removes the resource from the host without using the driver, to simulate drift. */
+    protected abstract void drift(R resource) throws IOException;
 
     protected static <R extends HostResource> SortedMap<String, PlannedResource<R>> desired(
             List<R> resources) {
@@ -113,7 +107,7 @@ public abstract class DriverContract<R extends HostResource> {
 
     @Test
     void emptyDiffChangesNothing() throws IOException {
-        openDriver().apply(new HostResourceDiff<>(new TreeSet<>(), List.of()));
+        openDriver().apply(new HostResourceDiff<>(List.of(), List.of()));
         assertThat(openDriver().observe()).allMatch(this::isPermanent);
     }
 
@@ -130,8 +124,8 @@ public abstract class DriverContract<R extends HostResource> {
     void restoresExternallyRemovedResources() throws IOException {
         reconcile(firstPlan());
         for (var resource : firstPlan()) {
-            if (!isPermanent(resource.key())) {
-                drift(resource.key());
+            if (!isPermanent(resource)) {
+                drift(resource);
                 assertThat(diffTo(firstPlan()).add())
                         .as("resources to add after removing " + resource.key())
                         .isNotEmpty();

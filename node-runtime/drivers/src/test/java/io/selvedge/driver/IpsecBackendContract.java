@@ -12,6 +12,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.IpsecResource.Connection;
@@ -70,12 +71,13 @@ public abstract class IpsecBackendContract {
     void observesAppliedResources() throws IOException {
         apply(left(), LEFT_KEY.publicKey(), leftToRight());
 
-        assertThat(left().observe())
+        assertThat(HostResource.keys(left().observe()))
                 .containsExactly(leftToRight().key(), new OwnKey(LEFT_KEY.publicKey()).key());
         assertThat(diff(left(), LEFT_KEY.publicKey(), leftToRight()).isEmpty()).isTrue();
 
         apply(left(), LEFT_KEY.publicKey());
-        assertThat(left().observe()).containsExactly(new OwnKey(LEFT_KEY.publicKey()).key());
+        assertThat(HostResource.keys(left().observe()))
+                .containsExactly(new OwnKey(LEFT_KEY.publicKey()).key());
 
         left().apply(HostResourceDiff.between(left().observe(), new TreeMap<>()));
         assertThat(left().observe()).isEmpty();

@@ -9,6 +9,7 @@ import io.selvedge.driver.cni.CniDriver;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
@@ -16,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,7 +39,7 @@ class CniPluginsNetnsIT {
                     plugins.resolve(plugin), CniChain.DEBIAN_PLUGIN_DIR.resolve(plugin));
         }
         new CniDriver(directory, ipam, plugins)
-                .apply(new HostResourceDiff<>(new TreeSet<>(), List.of(planned)));
+                .apply(new HostResourceDiff<>(List.of(), List.of(planned)));
 
         try (var node = NetworkNamespace.create("machine-cni");
                 var one = NetworkNamespace.create("machine-cni");
@@ -110,8 +110,8 @@ class CniPluginsNetnsIT {
         var planned =
                 new PlannedResource<>(conflist, new PlanReason("required by the test", List.of()));
         var driver = new CniDriver(directory, directory.resolve("ipam"), null);
-        driver.apply(new HostResourceDiff<>(new TreeSet<>(), List.of(planned)));
-        assertThat(driver.observe()).containsExactly(conflist.key());
+        driver.apply(new HostResourceDiff<>(List.of(), List.of(planned)));
+        assertThat(HostResource.keys(driver.observe())).containsExactly(conflist.key());
 
         try (var node = NetworkNamespace.create("machine-cni");
                 var one = NetworkNamespace.create("machine-cni");

@@ -25,7 +25,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -172,7 +171,7 @@ class PodAttachmentNetnsIT {
         }
         var planned = new PlannedResource<>(NETWORK, new PlanReason("test", List.of()));
         new CniDriver(directory, directory.resolve("ipam"), scripts ? plugins : null)
-                .apply(new HostResourceDiff<>(new TreeSet<>(), List.of(planned)));
+                .apply(new HostResourceDiff<>(List.of(), List.of(planned)));
         return new CniChain(
                 directory.resolve(CniDriver.FILE),
                 plugins,

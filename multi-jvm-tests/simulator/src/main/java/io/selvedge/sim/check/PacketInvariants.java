@@ -5,7 +5,7 @@ package io.selvedge.sim.check;
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.FilterResource.AllowedPair;
-import io.selvedge.plan.IpResource;
+import io.selvedge.plan.IpResource.Route;
 import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.world.InvariantViolation;
 import io.selvedge.sim.world.PacketVerdict;
@@ -104,8 +104,8 @@ final class PacketInvariants {
         var unreachable = new TreeSet<String>();
         boolean filtered = false;
         for (var resource : host.ip().installed()) {
-            if (resource instanceof IpResource.UnreachableRoute(var to)) {
-                unreachable.add(to.toString());
+            if (resource instanceof Route route && route.failsClosed()) {
+                unreachable.add(route.to().toString());
             }
         }
         for (var resource : host.filter().installed()) {

@@ -5,17 +5,16 @@ package io.selvedge.sim.host;
 import io.selvedge.driver.Driver;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.IpResource;
+import io.selvedge.plan.IpResource.Route;
 import java.io.IOException;
 import java.util.Collection;
-import java.util.SortedSet;
+import java.util.List;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * A simulated driver for one kernel subsystem, such as routes or the packet filter. Installed
- * resources survive a crash of the node agent. As in the real kernel, adding a tunnel route
- * replaces an existing route to the same prefix.
+ * resources survive a crash of the node agent. As in the real kernel, adding a route replaces an
+ * existing route with the same identity.
  */
 public final class SimKernelDriver<R extends HostResource> implements Driver<R> {
     private final String name;
@@ -54,9 +53,9 @@ public final class SimKernelDriver<R extends HostResource> implements Driver<R> 
     }
 
     @Override
-    public SortedSet<String> observe() throws IOException {
+    public List<R> observe() throws IOException {
         faults.beforeObserve();
-        return new TreeSet<>(installed.keySet());
+        return List.copyOf(installed.values());
     }
 
     @Override
@@ -69,13 +68,13 @@ public final class SimKernelDriver<R extends HostResource> implements Driver<R> 
             faults.step();
             add(planned.resource());
         }
-        for (var key : diff.remove()) {
+        for (var removed : diff.remove()) {
             if (remaining-- <= 0) {
                 break;
             }
             faults.step();
             changes++;
-            installed.remove(key);
+            installed.remove(removed.key());
         }
         faults.finishChange(diff.size(), () -> isApplied(diff));
     }
@@ -83,24 +82,18 @@ public final class SimKernelDriver<R extends HostResource> implements Driver<R> 
     private boolean isApplied(HostResourceDiff<R> diff) {
         return diff.add().stream()
                         .allMatch(planned -> installed.containsKey(planned.resource().key()))
-                && diff.remove().stream().noneMatch(installed::containsKey);
+                && diff.remove().stream().noneMatch(each -> installed.containsKey(each.key()));
     }
 
     private void add(R resource) {
         changes++;
-        if (resource instanceof IpResource.PathRoute route) {
+        if (resource instanceof Route route) {
             installed
                     .values()
                     .removeIf(existing ->
-                            existing instanceof IpResource.PathRoute(var to, _, _, _)
-                                    && to.equals(route.to()));
-        }
-        if (resource instanceof IpResource.OverlayRoute route) {
-            installed
-                    .values()
-                    .removeIf(existing ->
-                            existing instanceof IpResource.OverlayRoute other
-                                    && other.to().equals(route.to()));
+                            existing instanceof Route other
+                                    && other.to().equals(route.to())
+                                    && other.identity().equals(route.identity()));
         }
         installed.put(resource.key(), resource);
     }

@@ -5,6 +5,7 @@ package io.selvedge.sim.ike;
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.model.IkeKey;
 import io.selvedge.paths.IkeSa;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.sim.host.InjectedFaults;
@@ -12,9 +13,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.SortedSet;
-import java.util.TreeSet;
 
 /** Implements the node agent's IPsec backend on top of a simulated {@link SimIkeDaemon}. */
 public final class SimIpsecBackend implements IpsecBackend {
@@ -39,9 +37,9 @@ public final class SimIpsecBackend implements IpsecBackend {
     }
 
     @Override
-    public SortedSet<String> observe() throws IOException {
+    public List<HostResource> observe() throws IOException {
         faults.beforeObserve();
-        return new TreeSet<>(loaded());
+        return loaded();
     }
 
     @Override
@@ -64,13 +62,13 @@ public final class SimIpsecBackend implements IpsecBackend {
                         daemon.connections().put(connection.name(), connection);
             }
         }
-        for (String key : diff.remove()) {
+        for (var removed : diff.remove()) {
             if (remaining-- <= 0) {
                 break;
             }
             faults.step();
-            daemon.keys().removeIf(loaded -> new IpsecResource.OwnKey(loaded).key().equals(key));
-            daemon.connections().values().removeIf(connection -> connection.key().equals(key));
+            daemon.keys().removeIf(loaded -> new IpsecResource.OwnKey(loaded).equals(removed));
+            daemon.connections().values().removeIf(connection -> connection.equals(removed));
         }
         faults.finishChange(diff.size(), () -> isApplied(diff));
     }
@@ -126,15 +124,15 @@ public final class SimIpsecBackend implements IpsecBackend {
     }
 
     private boolean isApplied(HostResourceDiff<IpsecResource> diff) {
-        var loaded = loaded();
+        var loaded = HostResource.keys(loaded());
         return diff.add().stream().allMatch(planned -> loaded.contains(planned.resource().key()))
-                && diff.remove().stream().noneMatch(loaded::contains);
+                && diff.remove().stream().noneMatch(each -> loaded.contains(each.key()));
     }
 
-    private Set<String> loaded() {
-        var loaded = new TreeSet<String>();
-        daemon.keys().forEach(key -> loaded.add(new IpsecResource.OwnKey(key).key()));
-        daemon.connections().values().forEach(connection -> loaded.add(connection.key()));
+    private List<HostResource> loaded() {
+        var loaded = new ArrayList<HostResource>();
+        daemon.keys().forEach(key -> loaded.add(new IpsecResource.OwnKey(key)));
+        loaded.addAll(daemon.connections().values());
         return loaded;
     }
 

@@ -7,12 +7,15 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
+import io.selvedge.plan.IpResource.Route;
+import io.selvedge.plan.IpResource.Rule;
 import io.selvedge.sim.ike.OverlayPacket;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +43,7 @@ public record KernelTables(
         Set<FilterResource.AllowedPair> pairs,
         List<Cidr> unreachable,
         List<IpAddress> addresses,
-        List<IpResource.PathRoute> paths,
+        List<Route> paths,
         Set<Boolean> pathRules,
         List<Cidr> pathOnlyCidrs,
         boolean probeRules,
@@ -86,22 +89,26 @@ public record KernelTables(
         boolean relayProbeRule = false;
         for (var resource : host.ip().installed()) {
             switch (resource) {
-                case IpResource.UnreachableRoute(var to) -> unreachable.add(to);
+                case Route route when route.failsClosed() -> unreachable.add(route.to());
                 case IpResource.Address(var address, _) -> addresses.add(address);
-                case IpResource.RuleToTable rule -> pathRules.add(rule.v6());
-                case IpResource.RuleToMain(var to, var priority)
-                        when priority == HostNetworkSettings.DAEMON_BYPASS_PRIORITY ->
-                        pathOnlyCidrs.add(to);
-                case IpResource.ProbeRule rule when rule.tos() == IpResource.RELAY_PROBE_TOS ->
+                case Rule rule when rule.table() == HostNetworkSettings.PATH_TABLE ->
+                        pathRules.add(rule.v6());
+                case Rule rule when rule.priority() == HostNetworkSettings.DAEMON_BYPASS_PRIORITY ->
+                        pathOnlyCidrs.add(Objects.requireNonNull(rule.to()));
+                case Rule rule when rule.tos() == IpResource.RELAY_PROBE_TOS ->
                         relayProbeRule = true;
-                case IpResource.ProbeRule _ -> probeRules = true;
-                case IpResource.ProbeRejectRule _ -> probeStops = true;
+                case Rule rule when rule.tos() == IpResource.PROBE_TOS -> {
+                    probeRules |= rule.table() != 0;
+                    probeStops |= rule.table() == 0;
+                }
                 default -> {}
             }
         }
-        var paths = new ArrayList<IpResource.PathRoute>();
+        var paths = new ArrayList<Route>();
         for (var resource : host.paths().installed()) {
-            if (resource instanceof IpResource.PathRoute route) {
+            if (resource instanceof Route route
+                    && route.table() == HostNetworkSettings.PATH_TABLE
+                    && route.encapsulation() == null) {
                 paths.add(route);
             }
         }
@@ -160,9 +167,13 @@ public record KernelTables(
      * Returns the tunnel route with the longest prefix that matches an address, or null if none
      * matches.
      */
-    IpResource.@Nullable PathRoute path(IpAddress to) {
-        IpResource.PathRoute longest = null;
-        for (var route : paths) {
+    @Nullable Route path(IpAddress to) {
+        return longestMatch(paths, to);
+    }
+
+    static @Nullable Route longestMatch(List<Route> routes, IpAddress to) {
+        Route longest = null;
+        for (var route : routes) {
             if (route.to().contains(to)
                     && (longest == null || route.to().length() > longest.to().length())) {
                 longest = route;

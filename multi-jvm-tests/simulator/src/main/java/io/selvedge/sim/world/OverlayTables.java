@@ -6,11 +6,13 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
+import io.selvedge.plan.IpResource.Route;
+import io.selvedge.plan.IpResource.Rule;
 import io.selvedge.plan.OverlayTranslation;
 import io.selvedge.sim.ike.OverlayPacket;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,9 +34,6 @@ public record OverlayTables(
         List<Cidr> remoteCidrs,
         @Nullable OverlayTranslation translation) {
 
-    /** A route that encapsulates the packets for a prefix. */
-    public record Route(Cidr to, IpAddress outerSource, IpAddress outerDestination) {}
-
     static OverlayTables of(SimHost host) {
         var ip = host.ip().installed();
         var filter = host.filter().installed();
@@ -42,19 +41,12 @@ public record OverlayTables(
                 !select(ip, IpResource.OverlayDevice.class).isEmpty(),
                 select(filter, FilterResource.FixedRules.class).stream()
                         .anyMatch(FilterResource.FixedRules::overlay),
-                select(host.paths().installed(), IpResource.OverlayRoute.class).stream()
-                        .map(each ->
-                                new Route(each.to(), each.outerSource(), each.outerDestination()))
-                        .toList(),
-                select(ip, IpResource.InboundOverlayRule.class).isEmpty()
-                        ? List.of()
-                        : select(ip, IpResource.InboundOverlayRoute.class).stream()
-                                .map(each ->
-                                        new Route(
-                                                each.to(),
-                                                each.outerSource(),
-                                                each.outerDestination()))
-                                .toList(),
+                overlayRoutes(host.paths().installed()),
+                select(ip, Rule.class).stream()
+                                .anyMatch(rule ->
+                                        rule.table() == HostNetworkSettings.INBOUND_OVERLAY_TABLE)
+                        ? overlayRoutes(ip)
+                        : List.of(),
                 select(filter, FilterResource.OverlaySender.class),
                 select(filter, FilterResource.RemoteCidr.class).stream()
                         .map(FilterResource.RemoteCidr::cidr)
@@ -63,6 +55,12 @@ public record OverlayTables(
                         .flatMap(rules -> Stream.ofNullable(rules.translation()))
                         .findFirst()
                         .orElse(null));
+    }
+
+    private static List<Route> overlayRoutes(Collection<IpResource> resources) {
+        return select(resources, Route.class).stream()
+                .filter(route -> route.encapsulation() != null)
+                .toList();
     }
 
     private static <T> List<T> select(Collection<?> resources, Class<T> type) {
@@ -76,15 +74,8 @@ public record OverlayTables(
                         && packet.kind() != OverlayPacket.Kind.DIRECT_ECHO)) {
             return null;
         }
-        var route = decapsulated ? longestMatch(inbound, packet.destination()) : null;
-        return route != null ? route : longestMatch(outbound, packet.destination());
-    }
-
-    private static @Nullable Route longestMatch(List<Route> routes, IpAddress to) {
-        return routes.stream()
-                .filter(route -> route.to().contains(to))
-                .max(Comparator.comparingInt(route -> route.to().length()))
-                .orElse(null);
+        var route = decapsulated ? KernelTables.longestMatch(inbound, packet.destination()) : null;
+        return route != null ? route : KernelTables.longestMatch(outbound, packet.destination());
     }
 
     /** Returns a packet as the node sends it into the overlay. */

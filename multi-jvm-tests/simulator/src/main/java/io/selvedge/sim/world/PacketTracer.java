@@ -4,6 +4,7 @@ package io.selvedge.sim.world;
 
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IpAddress;
+import io.selvedge.plan.IpResource.Route;
 import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.ike.SimIkeDaemon;
 import io.selvedge.sim.ike.SimIkeSa;
@@ -11,6 +12,7 @@ import io.selvedge.sim.world.PacketVerdict.Delivered;
 import io.selvedge.sim.world.PacketVerdict.Dropped;
 import io.selvedge.sim.world.PacketVerdict.Leaked;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -68,8 +70,7 @@ public final class PacketTracer {
     }
 
     /** Returns the route into the overlay, unless the packet is for a direct tunnel. */
-    private static OverlayTables.@Nullable Route overlayRoute(
-            KernelTables tables, OverlayPacket packet) {
+    private static @Nullable Route overlayRoute(KernelTables tables, OverlayPacket packet) {
         var route = tables.overlay().route(packet, false);
         if (route == null || packet.isBetweenControlAddresses()) {
             return route;
@@ -93,15 +94,16 @@ public final class PacketTracer {
     }
 
     private PacketVerdict sendThroughOverlay(
-            int from, OverlayTables.Route first, OverlayPacket sent, boolean updateState) {
+            int from, Route first, OverlayPacket sent, boolean updateState) {
         int at = from;
         var packet = sent;
         var route = first;
         for (int hop = 0; hop < MAX_OVERLAY_HOPS; hop++) {
+            var addresses = Objects.requireNonNull(route.encapsulation());
             var outer =
                     new OverlayPacket(
-                            route.outerSource(),
-                            route.outerDestination(),
+                            addresses.source(),
+                            addresses.destination(),
                             OverlayPacket.Kind.CONTROL,
                             packet.bytes() + 36,
                             null);
@@ -276,7 +278,7 @@ public final class PacketTracer {
         var path = tables.pathRules().contains(to.isV6()) ? tables.path(to) : null;
         if (path != null) {
             var daemon =
-                    path.device().equals(SimulatedFabric.DEFAULTS.directDevice())
+                    SimulatedFabric.DEFAULTS.directDevice().equals(path.device())
                             ? direct
                             : host.relay();
             var sa = daemon == null ? null : daemon.outbound(packet.source(), to);

@@ -9,7 +9,9 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.Conflist;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
+import io.selvedge.plan.OpaqueResource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +21,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -33,11 +34,11 @@ public final class CniDriver implements Driver<Conflist> {
     public static final String FILE = "10-selvedge.conflist";
 
     /**
-     * The placeholder resource key that {@link #observe} reports when the CNI configuration file or
-     * a plugin script has unexpected content. It matches no planned resource, so reconciliation
-     * rewrites the files.
+     * The placeholder that {@link #observe} reports when the CNI configuration file or a plugin
+     * script has unexpected content. It matches no planned resource, so reconciliation rewrites the
+     * files.
      */
-    private static final String ALTERED_KEY = "conflist altered";
+    private static final HostResource ALTERED = new OpaqueResource("conflist altered");
 
     /**
      * Matches the file names that a container runtime loads from the CNI configuration directory.
@@ -101,16 +102,12 @@ public final class CniDriver implements Driver<Conflist> {
     }
 
     @Override
-    public SortedSet<String> observe() throws IOException {
-        var keys = new TreeSet<String>();
-        if (Files.exists(file)) {
-            var read = ConflistJson.parse(readConflist(), scripts);
-            keys.add(
-                    scripts.areInstalled()
-                            ? read.map(Conflist::key).orElse(ALTERED_KEY)
-                            : ALTERED_KEY);
+    public List<HostResource> observe() throws IOException {
+        if (!Files.exists(file)) {
+            return List.of();
         }
-        return keys;
+        var read = ConflistJson.parse(readConflist(), scripts);
+        return List.of(read.isPresent() && scripts.areInstalled() ? read.get() : ALTERED);
     }
 
     @Override

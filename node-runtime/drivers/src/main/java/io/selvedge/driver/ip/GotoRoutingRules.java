@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 record GotoRoutingRules(List<Map<String, Object>> rules, boolean v6) {
     private record Jump(Cidr to, long priority, long target) {
         String ruleSpec() {
-            return IpBatch.rule("to %s goto %d".formatted(to, target), (int) priority);
+            return "to %s goto %d priority %d".formatted(to, target, priority) + IpBatch.OWNER;
         }
     }
 

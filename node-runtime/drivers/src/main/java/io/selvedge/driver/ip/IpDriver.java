@@ -10,7 +10,6 @@ import io.selvedge.model.Problem;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpResource;
-import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,12 +68,12 @@ public final class IpDriver implements Driver<IpResource> {
      * The state that the kernel announces when it changes, unlike sysctls and the state of other
      * network namespaces.
      *
-     * @param keys the keys of the managed devices, addresses, routes and rules
+     * @param resources the managed devices, addresses, routes and rules
      * @param kernelRoutes the routes that the kernel has created for addresses
      */
     private record HostListing(
             List<Map<String, Object>> links,
-            List<String> keys,
+            List<IpResource> resources,
             List<Map<String, Object>> kernelRoutes) {}
 
     /**
@@ -131,10 +130,10 @@ public final class IpDriver implements Driver<IpResource> {
     }
 
     @Override
-    public SortedSet<String> observe() throws IOException {
+    public List<IpResource> observe() throws IOException {
         overlayFault = null;
-        var found = new ArrayList<IpResource>();
         var listing = listings.get(this::listHost);
+        var found = new ArrayList<>(listing.resources());
         var links = listing.links();
         observedLinks = links;
         var podBridges = IpJsonParser.podBridges(links).toList();
@@ -162,9 +161,7 @@ public final class IpDriver implements Driver<IpResource> {
                 found.add(new IpResource.Sysctl(name, value));
             }
         });
-        var keys = new TreeSet<>(listing.keys());
-        found.forEach(each -> keys.add(each.key()));
-        return keys;
+        return found;
     }
 
     private HostListing listHost() throws IOException {
@@ -172,37 +169,31 @@ public final class IpDriver implements Driver<IpResource> {
         var links = IpJsonParser.objects(lines.getFirst());
         var found = new ArrayList<IpResource>();
         IpJsonParser.devices(links).forEach(found::add);
-        var routes = IpJsonParser.objects(lines.get(1));
-        IpJsonParser.routes(routes).forEach(found::add);
-        IpJsonParser.edgeRoutes(routes).forEach(found::add);
-        IpJsonParser.uplinkRoutes(routes).forEach(found::add);
-        IpJsonParser.inboundOverlayRoutes(routes).forEach(found::add);
+        IpJsonParser.routes(IpJsonParser.objects(lines.get(1)))
+                .filter(HostNetworkSettings::isPlanRoute)
+                .forEach(found::add);
         IpJsonParser.rules(IpJsonParser.objects(lines.get(2)), false).forEach(found::add);
         if (IpJsonParser.isIpv6Supported()) {
             IpJsonParser.rules(list("-6", "-d", "rule", "show"), true).forEach(found::add);
         }
-        var keys = found.stream().map(IpResource::key).toList();
-        return new HostListing(links, keys, IpJsonParser.objects(lines.get(3)));
+        return new HostListing(links, found, IpJsonParser.objects(lines.get(3)));
     }
 
     @Override
     public void apply(HostResourceDiff<IpResource> diff) throws IOException {
-        forwarders.removeIf(
-                each -> diff.remove().contains(new IpResource.DeviceForwarding(each).key()));
-        for (var planned : diff.add()) {
-            if (planned.resource() instanceof IpResource.DeviceForwarding(var device)) {
-                forwarders.add(device);
-            }
-        }
+        diff.removed(IpResource.DeviceForwarding.class)
+                .forEach(each -> forwarders.remove(each.device()));
+        var forwarding = diff.added(IpResource.DeviceForwarding.class);
+        forwarding.forEach(each -> forwarders.add(each.device()));
         if (diff.isEmpty()) {
             return;
         }
         var links = listings.get(this::listHost).links();
         listings.clear();
         foreignRoutes.clear();
-        for (var planned : diff.add()) {
-            if (planned.resource() instanceof IpResource.PodBridge pods
-                    && IpJsonParser.isForeignBridge(links, pods)) {
+        var podBridges = diff.added(IpResource.PodBridge.class);
+        for (var pods : podBridges) {
+            if (IpJsonParser.isForeignBridge(links, pods)) {
                 throw new IOException(
                         ("bridge %s is in use by the pods of another CNI network;"
                                                 + " set cni.bridge")
@@ -210,13 +201,12 @@ public final class IpDriver implements Driver<IpResource> {
                                 + " to a different name, or remove that network");
             }
         }
-        var batch = IpBatch.of(withoutReplaced(diff), IpJsonParser.bridges(links));
+        var batch = IpBatch.of(diff, IpJsonParser.bridges(links));
         batch(batch.devices());
         var earlyFixes = linkFixes(links);
-        if (!earlyFixes
-                .isEmpty()) { // Ignore errors here, so that they do not prevent adding the routes
-            // that block unencrypted traffic. repairDevices() retries these fixes
-            // and reports errors.
+        if (!earlyFixes.isEmpty()) {
+            // An error must not prevent adding the routes that block unencrypted traffic.
+            // repairDevices() retries these fixes and reports errors.
             commands.attempt(
                     Map.of(),
                     String.join("\n", earlyFixes) + "\n",
@@ -225,19 +215,13 @@ public final class IpDriver implements Driver<IpResource> {
         writeSysctls(DeviceFaultDetector.ipv6Sysctls(diff));
         batch(batch.first());
         probe(diff, links);
-        for (var planned : diff.add()) {
-            if (planned.resource() instanceof IpResource.PodBridge pods) {
-                new VethReattacher(commands).reattach(pods, links);
-            }
+        for (var pods : podBridges) {
+            new VethReattacher(commands).reattach(pods, links);
         }
         applyRules(batch.rules4(), diff, false);
         applyRules(batch.rules6(), diff, true);
         batch(batch.last());
-        for (var planned : diff.add()) {
-            if (planned.resource() instanceof IpResource.Sysctl(var name, _)) {
-                sysctls.add(name);
-            }
-        }
+        diff.added(IpResource.Sysctl.class).forEach(each -> sysctls.add(each.name()));
         if (batch.sysctls().stream().anyMatch(each -> each.startsWith(FORWARDING_V6 + "="))) {
             keepRouterAdvertisements();
         }
@@ -253,16 +237,11 @@ public final class IpDriver implements Driver<IpResource> {
                 batch.sysctls().stream()
                         .filter(each -> !absent.contains(each.split("=", 2)[0]))
                         .toList());
-        if (diff.add().stream()
-                .map(PlannedResource::resource)
-                .anyMatch(each ->
-                        each instanceof IpResource.DeviceForwarding
-                                || each instanceof IpResource.PodBridge)) {
+        if (!forwarding.isEmpty() || !podBridges.isEmpty()) {
             repairDevices();
         }
         try {
-            if (diff.add().stream()
-                    .anyMatch(each -> each.resource() instanceof IpResource.OverlayDevice)) {
+            if (!diff.added(IpResource.OverlayDevice.class).isEmpty()) {
                 createOverlayDevice(links);
             }
             batch(batch.overlay());
@@ -404,29 +383,6 @@ public final class IpDriver implements Driver<IpResource> {
     }
 
     /**
-     * Removes from a diff the deletions of bridges and routes that an addition in the same diff
-     * replaces in place.
-     */
-    private static HostResourceDiff<IpResource> withoutReplaced(HostResourceDiff<IpResource> diff) {
-        var remove = new TreeSet<>(diff.remove());
-        if (diff.add().stream().anyMatch(each -> each.resource() instanceof IpResource.PodBridge)) {
-            remove.removeIf(key -> IpResourceKeyParser.parse(key) instanceof IpResource.PodBridge);
-        }
-        for (var planned : diff.add()) {
-            if (planned.resource() instanceof IpResource.EdgeRoute(var to, _)) {
-                // '!' follows ' ' in ASCII, so this range covers all keys with the prefix.
-                remove.subSet("edge " + to + " ", "edge " + to + "!").clear();
-            } else if (planned.resource() instanceof IpResource.InboundOverlayRoute route) {
-                remove.subSet("inbound " + route.to() + " ", "inbound " + route.to() + "!").clear();
-            } else if (planned.resource() instanceof IpResource.UplinkRoute(var to, var table, _)) {
-                var keyPrefix = "uplink " + to + " table " + table;
-                remove.subSet(keyPrefix + " ", keyPrefix + "!").clear();
-            }
-        }
-        return new HostResourceDiff<>(remove, diff.add());
-    }
-
-    /**
      * Applies the routing rule changes of one address family. Then recomputes the {@code goto}
      * rules that let fabric traffic skip other programs' rules, because their priorities depend on
      * all other rules.
@@ -437,28 +393,23 @@ public final class IpDriver implements Driver<IpResource> {
         batch(lines, family);
         var changed =
                 Stream.concat(
-                        diff.add().stream().map(PlannedResource::resource),
-                        diff.remove().stream().map(IpResourceKeyParser::parse));
-        if (!lines.isEmpty()
-                || changed.anyMatch(
-                        each -> each instanceof IpResource.BypassRule(var to) && to.isV6() == v6)) {
+                        diff.added(IpResource.BypassRule.class).stream(),
+                        diff.removed(IpResource.BypassRule.class).stream());
+        if (!lines.isEmpty() || changed.anyMatch(each -> each.to().isV6() == v6)) {
             batch(new GotoRoutingRules(list(family, "-d", "rule", "show"), v6).lines(), family);
         }
     }
 
     private void probe(HostResourceDiff<IpResource> diff, List<Map<String, Object>> links)
             throws IOException {
-        for (var planned : diff.add()) {
-            if (planned.resource() instanceof IpResource.ProbePod pod) {
-                var veth = ProbeNamespace.VETH_NAME;
-                probe.create(pod, links.stream().anyMatch(link -> veth.equals(link.get("ifname"))));
-                return;
-            }
-        }
-        for (var key : diff.remove()) {
-            if (IpResourceKeyParser.parse(key) instanceof IpResource.ProbePod) {
-                probe.remove();
-            }
+        var added = diff.added(IpResource.ProbePod.class);
+        if (!added.isEmpty()) {
+            var veth = ProbeNamespace.VETH_NAME;
+            probe.create(
+                    added.getFirst(),
+                    links.stream().anyMatch(link -> veth.equals(link.get("ifname"))));
+        } else if (!diff.removed(IpResource.ProbePod.class).isEmpty()) {
+            probe.remove();
         }
     }
 

@@ -7,7 +7,8 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
-import io.selvedge.plan.Uplink;
+import io.selvedge.plan.IpResource.Route;
+import io.selvedge.plan.IpResource.Rule;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,8 +16,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -25,9 +28,9 @@ import org.jspecify.annotations.Nullable;
 /** Parses the JSON output of {@code ip -j} and extracts the resources that Selvedge manages. */
 final class IpJsonParser {
     private static final Path IPV6 = Path.of("/proc/sys/net/ipv6");
-    private static final String PATH_TABLE = "" + HostNetworkSettings.PATH_TABLE;
     private static final String PROTOCOL = "" + IpBatch.PROTOCOL;
-    private static final String PROBE_TABLE = "" + HostNetworkSettings.PROBE_TABLE;
+    private static final Pattern TABLE_NUMBER = Pattern.compile("[0-9]+");
+    private static final int DEFAULT_METRIC_V6 = 1024;
 
     /**
      * Matches the tunnel endpoint or MPLS label of an encapsulating route. {@code ip} prints it
@@ -129,7 +132,7 @@ final class IpJsonParser {
                 .map(link ->
                         new IpResource.ProbePod(
                                 text(link, "master"),
-                                IpResourceKeyParser.cidrs(
+                                cidrs(
                                         text(link, "ifalias")
                                                 .substring(ProbeNamespace.ALIAS_PREFIX.length()))));
     }
@@ -222,90 +225,58 @@ final class IpJsonParser {
                 .filter(entry -> scopes.contains(text(entry, "scope")));
     }
 
-    /**
-     * Returns the managed routes in the main table, from {@code ip -j -d route show table all proto
-     * 83}.
-     */
-    static Stream<IpResource> routes(List<Map<String, Object>> routes) {
-        return routes.stream()
-                .filter(route -> text(route, "table").equals("main"))
-                .flatMap(route -> {
-                    var to = cidr(text(route, "dst"), null, route.containsKey("pref"));
-                    return switch (text(route, "type")) {
-                        case "unreachable" ->
-                                number(route, "metric") == IpBatch.METRIC_UNREACHABLE
-                                        ? Stream.of(new IpResource.UnreachableRoute(to))
-                                        : Stream.of();
-                        case "unicast" ->
-                                Stream.of(new IpResource.DeviceRoute(to, text(route, "dev")));
-                        default -> Stream.of();
-                    };
-                });
+    private static SortedSet<Cidr> cidrs(String joined) {
+        return Stream.of(joined.split(",", -1))
+                .map(Cidr::parse)
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /**
-     * Returns Selvedge's routes to edge pods, from {@code ip -j -d route show table all proto 83}.
-     * A route that has lost its source address is reported as an unreachable route. It then differs
-     * from the planned route, so reconciliation replaces it.
-     */
-    static Stream<IpResource> edgeRoutes(List<Map<String, Object>> routes) {
-        return routes.stream()
-                .filter(route -> text(route, "table").equals("" + HostNetworkSettings.EDGE_TABLE))
-                .map(route ->
-                        new IpResource.EdgeRoute(
-                                cidr(text(route, "dst"), null, route.containsKey("pref")),
-                                hop(route)));
-    }
-
-    /**
-     * Returns Selvedge's routes through the host's uplinks, from {@code ip -j -d route show table
-     * all proto 83}. A route that has lost its source address is omitted, so that reconciliation
-     * treats it as missing and installs it again.
-     */
-    static Stream<IpResource> uplinkRoutes(List<Map<String, Object>> routes) {
+    /** Returns the unicast and unreachable routes, from {@code ip -j -d route show table all}. */
+    static Stream<Route> routes(List<Map<String, Object>> routes) {
         return routes.stream()
                 .filter(route ->
-                        number(route, "metric") == HostNetworkSettings.UPLINK_METRIC
-                                && route.containsKey("prefsrc"))
-                .map(route -> {
-                    var source = IpAddress.parse(text(route, "prefsrc"));
-                    var router =
-                            route.containsKey("gateway")
-                                    ? IpAddress.parse(text(route, "gateway"))
-                                    : null;
-                    return new IpResource.UplinkRoute(
-                            cidr(text(route, "dst"), null, source.isV6()),
-                            Integer.parseInt(text(route, "table")),
-                            new Uplink(text(route, "dev"), source, router));
-                });
+                        table(route) > 0
+                                && Set.of("unicast", "unreachable").contains(text(route, "type")))
+                .map(IpJsonParser::route);
     }
 
-    /**
-     * Returns a connector's routes for packets from the overlay, from {@code ip -j -d route show
-     * table all proto 83}.
-     */
-    static Stream<IpResource> inboundOverlayRoutes(List<Map<String, Object>> routes) {
-        return overlayRoutes(routes, HostNetworkSettings.INBOUND_OVERLAY_TABLE)
-                .map(route ->
-                        new IpResource.InboundOverlayRoute(
-                                route.to(), route.outerSource(), route.outerDestination()));
+    private static Route route(Map<String, Object> route) {
+        boolean v6 = route.containsKey("pref");
+        long metric = number(route, "metric");
+        var encap = encapsulation(route);
+        return new Route(
+                cidr(text(route, "dst"), null, v6),
+                table(route),
+                metric < 0 || (v6 && metric == DEFAULT_METRIC_V6) ? 0 : metric,
+                tos(route),
+                text(route, "type").equals("unicast") ? optional(route, "dev", name -> name) : null,
+                optional(route, "gateway", IpAddress::parse),
+                optional(route, "prefsrc", IpAddress::parse),
+                mtu(route),
+                optional(
+                        encap,
+                        "src",
+                        source ->
+                                new IpResource.Encapsulation(
+                                        IpAddress.parse(source),
+                                        IpAddress.parse(outerDestination(route)))));
     }
 
-    /** Returns the routes of one table that lead into the overlay. */
-    static Stream<IpResource.OverlayRoute> overlayRoutes(
-            List<Map<String, Object>> routes, int table) {
-        return routes.stream()
-                .filter(route ->
-                        text(route, "table").equals("" + table)
-                                && encapsulation(route).containsKey("src"))
-                .map(route ->
-                        new IpResource.OverlayRoute(
-                                cidr(text(route, "dst"), null, route.containsKey("pref")),
-                                IpAddress.parse(text(encapsulation(route), "src")),
-                                IpAddress.parse(outerDestination(route)),
-                                route.containsKey("prefsrc")
-                                        ? IpAddress.parse(text(route, "prefsrc"))
-                                        : null));
+    /** Returns the table of a route or rule, or 0 if it has none or the host has named it. */
+    private static int table(Map<String, Object> entry) {
+        var table = text(entry, "table");
+        return table.equals("main")
+                ? IpResource.MAIN_TABLE
+                : TABLE_NUMBER.matcher(table).matches() ? Integer.parseUnsignedInt(table) : 0;
+    }
+
+    private static int tos(Map<String, Object> entry) {
+        return (int) Math.max(0, number(entry, "tos"));
+    }
+
+    private static <T> @Nullable T optional(
+            Map<String, Object> object, String name, Function<String, T> parser) {
+        return object.containsKey(name) ? parser.apply(text(object, name)) : null;
     }
 
     /** Returns the encapsulation of a route. Newer versions of ip(8) print it as an object. */
@@ -321,21 +292,16 @@ final class IpJsonParser {
         return text(encapsulation(route), route.containsKey("encap-dst") ? "encap-dst" : "dst");
     }
 
-    private static IpResource.@Nullable NextHop hop(Map<String, Object> route) {
-        return route.containsKey("gateway") && route.containsKey("prefsrc")
-                ? new IpResource.NextHop(
-                        IpAddress.parse(text(route, "gateway")),
-                        text(route, "dev"),
-                        IpAddress.parse(text(route, "prefsrc")))
-                : null;
-    }
-
     /**
      * Returns the managed routing rules, from {@code ip -j -d rule show} for one address family.
      */
     static Stream<IpResource> rules(List<Map<String, Object>> rules, boolean v6) {
         return Stream.concat(
-                rules.stream().filter(IpJsonParser::isManagedRule).flatMap(rule -> rule(rule, v6)),
+                rules.stream()
+                        .filter(IpJsonParser::isManagedRule)
+                        .filter(rule ->
+                                table(rule) > 0 || text(rule, "action").equals("unreachable"))
+                        .map(rule -> rule(rule, v6)),
                 new GotoRoutingRules(rules, v6).precedences());
     }
 
@@ -343,66 +309,19 @@ final class IpJsonParser {
         return text(rule, "protocol").equals(PROTOCOL);
     }
 
-    private static Stream<IpResource> rule(Map<String, Object> rule, boolean v6) {
-        int priority = (int) number(rule, "priority");
-        var table = text(rule, "table");
-        if (table.equals("main") && rule.containsKey("dst")) {
-            var to = cidr(text(rule, "dst"), rule.get("dstlen"), v6);
-            var from = text(rule, "iif");
-            return Stream.of(
-                    from.isEmpty()
-                            ? new IpResource.RuleToMain(to, priority)
-                            : new IpResource.UnderlayRule(to, from, priority));
-        }
-        if (text(rule, "iif").equals(HostNetworkSettings.OVERLAY_DEVICE)) {
-            return Stream.of(new IpResource.InboundOverlayRule(v6, priority));
-        }
-        if (number(rule, "tos") == IpResource.PROBE_TOS
-                || number(rule, "tos") == IpResource.RELAY_PROBE_TOS) {
-            var from = IpAddress.parse(text(rule, "src"));
-            return text(rule, "action").equals("unreachable")
-                    ? Stream.of(new IpResource.ProbeRejectRule(from, priority))
-                    : Stream.of(new IpResource.ProbeRule(from, Integer.parseInt(table), priority));
-        }
-        var device = text(rule, "oif");
-        if (!device.isEmpty() && table.matches("[0-9]+")) {
-            var from = IpAddress.parse(text(rule, "src"));
-            return Stream.of(
-                    new IpResource.ProbeReplyRule(from, device, Integer.parseInt(table), priority));
-        }
-        if (!table.matches("[0-9]+")) {
-            return rule.containsKey("suppress_prefixlen")
-                    ? Stream.of(new IpResource.NonDefaultRoutesRule(v6, priority))
-                    : Stream.of();
-        }
-        var from = text(rule, "src");
-        return Stream.of(
-                from.equals("all")
-                        ? new IpResource.RuleToTable(v6, Integer.parseInt(table), priority)
-                        : new IpResource.SourceRule(
-                                IpAddress.parse(from), Integer.parseInt(table), priority));
-    }
-
-    /**
-     * Returns Selvedge's routes for pod traffic over healthy tunnel paths and its routes for health
-     * probes, from {@code ip -j route show table all proto 83}.
-     */
-    static Stream<IpResource> paths(List<Map<String, Object>> routes) {
-        return routes.stream()
-                .filter(route -> route.containsKey("dev") && route.containsKey("prefsrc"))
-                .filter(route -> !route.containsKey("encap"))
-                .flatMap(route -> {
-                    var source = IpAddress.parse(text(route, "prefsrc"));
-                    var to = cidr(text(route, "dst"), null, source.isV6());
-                    var device = text(route, "dev");
-                    return switch (text(route, "table")) {
-                        case PATH_TABLE ->
-                                Stream.of(new IpResource.PathRoute(to, device, source, mtu(route)));
-                        case PROBE_TABLE ->
-                                Stream.of(new IpResource.ProbeRoute(to.base(), device, source));
-                        default -> Stream.of();
-                    };
-                });
+    private static Rule rule(Map<String, Object> rule, boolean v6) {
+        return new Rule(
+                v6,
+                text(rule, "src").equals("all")
+                        ? null
+                        : cidr(text(rule, "src"), rule.get("srclen"), v6),
+                optional(rule, "dst", to -> cidr(to, rule.get("dstlen"), v6)),
+                optional(rule, "iif", name -> name),
+                optional(rule, "oif", name -> name),
+                tos(rule),
+                table(rule),
+                rule.containsKey("suppress_prefixlen"),
+                (int) number(rule, "priority"));
     }
 
     /**

@@ -8,16 +8,11 @@ import io.selvedge.driver.KernelReadCache;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpResource;
+import io.selvedge.plan.IpResource.Route;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Reconciles the routes of healthy paths and of health probes, each in a dedicated routing table,
@@ -26,7 +21,7 @@ import java.util.stream.Stream;
  */
 public final class PathRouteDriver implements Driver<IpResource> {
     private final CommandRunner commands;
-    private final KernelReadCache<SortedSet<String>> keys;
+    private final KernelReadCache<List<Route>> routes;
 
     /** Creates a driver that lists the routes every time. */
     public PathRouteDriver(CommandRunner commands) {
@@ -38,7 +33,7 @@ public final class PathRouteDriver implements Driver<IpResource> {
      */
     public PathRouteDriver(CommandRunner commands, LongSupplier revision) {
         this.commands = commands;
-        this.keys = new KernelReadCache<>(revision);
+        this.routes = new KernelReadCache<>(revision);
     }
 
     @Override
@@ -47,37 +42,27 @@ public final class PathRouteDriver implements Driver<IpResource> {
     }
 
     @Override
-    public SortedSet<String> observe() throws IOException {
-        return new TreeSet<>(keys.get(this::list));
+    public List<Route> observe() throws IOException {
+        return routes.get(this::list);
     }
 
-    private SortedSet<String> list() throws IOException {
+    private List<Route> list() throws IOException {
         var protocol = Integer.toString(IpBatch.PROTOCOL);
-        var routes =
-                commands.run("", "ip", "-j", "route", "show", "table", "all", "proto", protocol);
-        var listed = IpJsonParser.objects(routes);
-        return Stream.concat(
-                        IpJsonParser.paths(listed),
-                        IpJsonParser.overlayRoutes(listed, HostNetworkSettings.PATH_TABLE))
-                .map(IpResource::key)
-                .collect(Collectors.toCollection(TreeSet::new));
+        var listed =
+                commands.run(
+                        "", "ip", "-j", "-d", "route", "show", "table", "all", "proto", protocol);
+        return IpJsonParser.routes(IpJsonParser.objects(listed))
+                .filter(route ->
+                        route.table() == HostNetworkSettings.PATH_TABLE
+                                || route.table() == HostNetworkSettings.PROBE_TABLE)
+                .toList();
     }
 
-    /**
-     * Applies a diff of routes. A route that is replaced by another route to the same prefix is not
-     * deleted separately.
-     */
     @Override
     public void apply(HostResourceDiff<IpResource> diff) throws IOException {
-        var replaced = new HashSet<String>();
-        diff.add().forEach(planned -> replaced.add(prefixOf(planned.resource().key())));
-        var remove = new TreeSet<>(diff.remove());
-        remove.removeIf(key -> replaced.contains(prefixOf(key)));
-        var batch = IpBatch.of(new HostResourceDiff<>(remove, diff.add()), Map.of());
-        var lines = new ArrayList<>(batch.first());
-        lines.addAll(batch.last());
-        if (!lines.isEmpty()) {
-            commands.run(String.join("\n", lines) + "\n", "ip", "-force", "-batch", "-");
+        var batch = IpBatch.of(diff, Map.of());
+        if (!batch.last().isEmpty()) {
+            commands.run(String.join("\n", batch.last()) + "\n", "ip", "-force", "-batch", "-");
         }
         if (!batch.overlay().isEmpty()) {
             addOverlayRoutes(batch.overlay());
@@ -101,9 +86,5 @@ public final class PathRouteDriver implements Driver<IpResource> {
         var output = commands.attempt(Map.of(), "", command);
         return output.exit() == 0
                 && IpJsonParser.objects(output.stdout()).stream().anyMatch(IpJsonParser::isUp);
-    }
-
-    private static String prefixOf(String key) {
-        return key.substring(0, key.indexOf(" dev "));
     }
 }

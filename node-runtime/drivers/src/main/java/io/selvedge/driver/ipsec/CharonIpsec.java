@@ -8,6 +8,7 @@ import io.selvedge.jvici.ViciCommandException;
 import io.selvedge.jvici.ViciMessage;
 import io.selvedge.jvici.ViciSubscription;
 import io.selvedge.paths.IkeSa;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
 import java.io.IOException;
@@ -16,9 +17,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.Logger;
@@ -41,26 +40,27 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> reconnectListeners = new CopyOnWriteArrayList<>();
 
-    /**
-     * This node's IKE keys by strongSwan key ID. The next field maps resource keys to those IDs.
-     */
+    /** This node's IKE keys by strongSwan key ID. */
     private final TreeMap<String, LocalIkeKeyPair> keysById = new TreeMap<>();
 
-    private final TreeMap<String, String> idsByKey = new TreeMap<>();
-
     /**
-     * The resource keys of the connections to remote clusters that the daemon has rejected. They
-     * are reported as loaded, so that an invalid key in one cluster's profile is no fault of this
-     * node.
+     * The connections to remote clusters that the daemon has rejected. They are reported as loaded,
+     * so that an invalid key in one cluster's profile is no fault of this node.
      */
-    private final Set<String> skipped = ConcurrentHashMap.newKeySet();
+    private final Set<HostResource> skipped = ConcurrentHashMap.newKeySet();
+
+    /** A connection in the daemon. Its name contains a hash of its settings. */
+    private record LoadedConnection(String name) implements HostResource {
+        @Override
+        public String key() {
+            return IpsecResource.Connection.key(name);
+        }
+    }
 
     public CharonIpsec(CharonDaemon charon, Collection<LocalIkeKeyPair> keys) {
         this.charon = charon;
         for (var key : keys) {
-            String id = StrongSwanKeyId.of(key.publicKey());
-            keysById.put(id, key);
-            idsByKey.put(key.resource().key(), id);
+            keysById.put(StrongSwanKeyId.of(key.publicKey()), key);
         }
         vici = new ViciClient(charon.socket(), TIMEOUT);
         events = vici.listen(EVENTS, new Listener());
@@ -90,20 +90,20 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     }
 
     @Override
-    public SortedSet<String> observe() throws IOException {
+    public List<HostResource> observe() throws IOException {
         charon.log().trim();
         charon.killIfXfrmFlushed();
         ensureResponsive();
-        var observed = new TreeSet<>(skipped);
+        var observed = new ArrayList<>(skipped);
         for (String id : vici.call("get-keys").texts("keys")) {
             var key = keysById.get(id);
             if (key != null) {
-                observed.add(key.resource().key());
+                observed.add(key.resource());
             }
         }
         for (String name : vici.call("get-conns").texts("conns")) {
             if (ConnectionNames.isManaged(name)) {
-                observed.add("connection " + name);
+                observed.add(new LoadedConnection(name));
             }
         }
         charon.recordConnections(observed.size());
@@ -148,8 +148,8 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
                 attempt(rejected, connection.key(), () -> call("load-conn", message, connection));
             }
         }
-        for (String key : diff.remove()) {
-            attempt(rejected, key, () -> remove(key));
+        for (var resource : diff.remove()) {
+            attempt(rejected, resource.key(), () -> remove(resource));
         }
         if (!rejected.isEmpty()) {
             throw new IOException(
@@ -168,7 +168,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
                 throw rejection;
             }
             if (command.equals("load-conn")) {
-                skipped.add(connection.key());
+                skipped.add(new LoadedConnection(connection.name()));
             }
             LOG.warn(
                     "the IKE daemon rejected the connection to {}; check its key: {}",
@@ -178,9 +178,10 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     }
 
     private int countRemainingConnections(HostResourceDiff<IpsecResource> diff) throws IOException {
+        var removed = Set.copyOf(diff.remove());
         return (int)
                 vici.call("get-conns").texts("conns").stream()
-                        .filter(name -> !diff.remove().contains("connection " + name))
+                        .filter(name -> !removed.contains(new LoadedConnection(name)))
                         .count();
     }
 
@@ -198,8 +199,8 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     }
 
     private void load(IpsecResource.OwnKey key) throws IOException {
-        String id = idsByKey.get(key.key());
-        var keyPair = id == null ? null : keysById.get(id);
+        String id = StrongSwanKeyId.of(key.publicKey());
+        var keyPair = keysById.get(id);
         if (keyPair == null) {
             throw new ViciCommandException(
                     "load-key",
@@ -220,20 +221,13 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
         }
     }
 
-    private void remove(String key) throws IOException {
-        if (skipped.remove(key)) {
-            return;
-        }
-        if (key.startsWith("connection ")) {
-            String name = key.substring("connection ".length());
+    private void remove(HostResource resource) throws IOException {
+        if (resource instanceof IpsecResource.OwnKey(var key)) {
+            vici.call(
+                    "unload-key", ViciMessage.builder().put("id", StrongSwanKeyId.of(key)).build());
+        } else if (resource instanceof LoadedConnection(var name) && !skipped.remove(resource)) {
             vici.call("unload-conn", ViciMessage.builder().put("name", name).build());
-            return;
         }
-        String id = idsByKey.get(key);
-        if (id == null) {
-            throw new ViciCommandException("unload-key", "the key does not belong to this node");
-        }
-        vici.call("unload-key", ViciMessage.builder().put("id", id).build());
     }
 
     @Override

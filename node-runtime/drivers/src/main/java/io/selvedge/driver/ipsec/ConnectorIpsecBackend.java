@@ -4,6 +4,7 @@ package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.paths.IkeSa;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.IpsecResource;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedMap;
-import java.util.SortedSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
@@ -92,7 +92,7 @@ public final class ConnectorIpsecBackend implements IpsecBackend {
     }
 
     @Override
-    public SortedSet<String> observe() throws IOException {
+    public List<HostResource> observe() throws IOException {
         return main.observe();
     }
 

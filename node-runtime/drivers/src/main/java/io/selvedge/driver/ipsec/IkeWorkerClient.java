@@ -5,12 +5,13 @@ package io.selvedge.driver.ipsec;
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.paths.IkeSa;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
+import io.selvedge.plan.OpaqueResource;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -20,11 +21,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IkeWorkerClient implements Driver<IpsecResource> {
     /**
-     * The placeholder resource key that {@link #observe} reports for a worker IKE daemon without
-     * any keys or connections. The key is never part of the desired state, so reconciliation tries
-     * to remove it, which stops the daemon.
+     * The placeholder that {@link #observe} reports for a worker IKE daemon without any keys or
+     * connections. It is never part of the desired state, so reconciliation tries to remove it,
+     * which stops the daemon.
      */
-    private static final String IDLE_KEY = "idle worker";
+    private static final HostResource IDLE = new OpaqueResource("idle worker");
 
     private final CharonDaemon charon;
     private final CharonDaemon lastWorker;
@@ -57,12 +58,12 @@ public final class IkeWorkerClient implements Driver<IpsecResource> {
     }
 
     @Override
-    public SortedSet<String> observe() throws IOException {
+    public List<HostResource> observe() throws IOException {
         if (!charon.isInstalled()) {
-            return new TreeSet<>();
+            return List.of();
         }
-        var loaded = charon.process() == null ? new TreeSet<String>() : daemon().observe();
-        return loaded.isEmpty() ? new TreeSet<>(List.of(IDLE_KEY)) : loaded;
+        var loaded = charon.process() == null ? List.<HostResource>of() : daemon().observe();
+        return loaded.isEmpty() ? List.of(IDLE) : loaded;
     }
 
     /**
@@ -71,9 +72,9 @@ public final class IkeWorkerClient implements Driver<IpsecResource> {
      */
     @Override
     public void apply(HostResourceDiff<IpsecResource> diff) throws IOException {
-        var remove = new TreeSet<>(diff.remove());
-        boolean idle = remove.remove(IDLE_KEY);
-        if (diff.add().isEmpty() && (idle || remove.contains(key.resource().key()))) {
+        var remove = new ArrayList<>(diff.remove());
+        boolean idle = remove.remove(IDLE);
+        if (diff.add().isEmpty() && (idle || remove.contains(key.resource()))) {
             disconnect();
             charon.remove();
         } else {

@@ -4,6 +4,7 @@ package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.paths.IkeSa;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.PlannedResource;
@@ -11,9 +12,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -86,7 +85,7 @@ public final class OnDemandCharon {
         }
 
         @Override
-        public SortedSet<String> observe() throws IOException {
+        public List<HostResource> observe() throws IOException {
             if (inUse) {
                 return open().observe();
             }
@@ -94,7 +93,7 @@ public final class OnDemandCharon {
                 charon.stop(); // A killed daemon leaves its XFRM interface and SAs in the kernel.
             }
             cleanedUp = true;
-            return new TreeSet<>();
+            return List.of();
         }
 
         @Override

@@ -6,17 +6,18 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.Driver;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
+import io.selvedge.plan.OpaqueResource;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /** Reconciles the nftables file that the host loads at boot, before any network or pod is up. */
 public final class BootFilterDriver implements Driver<BootFilter> {
@@ -56,15 +57,15 @@ public final class BootFilterDriver implements Driver<BootFilter> {
     }
 
     @Override
-    public SortedSet<String> observe() throws IOException {
-        var keys = new TreeSet<String>();
+    public List<HostResource> observe() throws IOException {
+        var installed = new ArrayList<HostResource>();
         if (Files.exists(file)) {
             var found = new BootFilter(BoundedFileReader.head(file, MAX_FILE_BYTES));
             var planned = desired.firstEntry();
             boolean known = planned != null && planned.getValue().resource().equals(found);
-            keys.add(known ? planned.getKey() : found.key());
+            installed.add(known ? new OpaqueResource(planned.getKey()) : found);
         }
-        return keys;
+        return installed;
     }
 
     @Override

@@ -8,14 +8,15 @@ import io.selvedge.driver.Driver;
 import io.selvedge.driver.KernelReadCache;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.Digests;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
+import io.selvedge.plan.OpaqueResource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.function.LongSupplier;
 
 /**
@@ -56,17 +57,20 @@ public final class HostNatRulesDriver implements Driver<NodeAddressNatRules> {
     }
 
     @Override
-    public SortedSet<String> observe() throws IOException {
-        var keys = new TreeSet<String>();
+    public List<HostResource> observe() throws IOException {
+        var installed = new ArrayList<HostResource>();
         if (Files.exists(fingerprintFile)) {
             var lines =
                     BoundedFileReader.head(fingerprintFile, MAX_FINGERPRINT_BYTES).lines().toList();
-            keys.add(
-                    lines.size() == 2 && lines.getLast().equals(digest.get(this::listingDigest))
-                            ? lines.getFirst()
-                            : UNKNOWN_KEY);
+            installed.add(
+                    new OpaqueResource(
+                            lines.size() == 2
+                                            && lines.getLast()
+                                                    .equals(digest.get(this::listingDigest))
+                                    ? lines.getFirst()
+                                    : UNKNOWN_KEY));
         }
-        return keys;
+        return installed;
     }
 
     @Override

@@ -7,9 +7,12 @@ import io.selvedge.driver.Driver;
 import io.selvedge.driver.KernelReadCache;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
+import io.selvedge.plan.OpaqueResource;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -77,19 +80,19 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
     }
 
     @Override
-    public SortedSet<String> observe() throws IOException {
-        var keys = new TreeSet<String>();
+    public List<HostResource> observe() throws IOException {
+        var installed = new ArrayList<HostResource>();
         var listed = list();
         observed = listed.orElse(null);
         if (listed.isPresent()) {
             var table = listed.get();
-            table.cover().planned().forEach(each -> keys.add(each.key()));
+            table.cover().planned().forEach(each -> installed.add(each.resource()));
             var installedKey = fingerprint.installedKey(table);
             if (table.hasChains()) {
-                keys.add(installedKey.orElse(ALTERED_KEY));
+                installed.add(new OpaqueResource(installedKey.orElse(ALTERED_KEY)));
             }
         }
-        return keys;
+        return installed;
     }
 
     @Override
@@ -98,7 +101,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
             return;
         }
         var skeleton = skeleton(diff);
-        boolean losesSkeleton = diff.remove().stream().anyMatch(key -> key.startsWith("skeleton "));
+        boolean losesSkeleton = !diff.removed(OpaqueResource.class).isEmpty();
         boolean replaces = skeleton != null || losesSkeleton;
         if (replaces && observed != null) {
             listing.clear(); // The new table inherits the counters, which change without an event.
@@ -107,7 +110,9 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
         observed = null;
         var planned = new TreeSet<NftFilterElement>();
         table.ifPresent(each -> planned.addAll(each.cover().planned()));
-        diff.remove().stream().flatMap(NftFilterElement::parse).forEach(planned::remove);
+        diff.removed(FilterResource.class).stream()
+                .flatMap(NftFilterElement::of)
+                .forEach(planned::remove);
         diff.add().stream()
                 .flatMap(each -> NftFilterElement.of(each.resource()))
                 .forEach(planned::add);

@@ -6,7 +6,6 @@ import io.selvedge.model.Cidr;
 import io.selvedge.plan.FilterResource;
 import java.math.BigInteger;
 import java.util.Comparator;
-import java.util.List;
 import java.util.stream.Stream;
 
 /**
@@ -44,28 +43,8 @@ record NftFilterElement(FilterSet set, CidrTuple tuple) implements Comparable<Nf
         };
     }
 
-    /**
-     * Returns the set element for a resource key. Returns nothing for the key of the skeleton (the
-     * chains and rules).
-     */
-    static Stream<NftFilterElement> parse(String key) {
-        if (key.startsWith("skeleton ")) {
-            return Stream.of();
-        }
-        var fields = List.of(key.split(" ", -1));
-        var sides = fields.subList(1, fields.size()).stream().map(Cidr::parse).toList();
-        for (var set : FilterSet.values()) {
-            if (sides.size() == set.sides
-                    && set.listsSenders() == key.startsWith("sender ")
-                    && set.resource(sides).key().equals(key)) {
-                return of(set.resource(sides));
-            }
-        }
-        throw new IllegalArgumentException("invalid filter resource key: " + key);
-    }
-
-    String key() {
-        return set.resource(tuple.sides()).key();
+    FilterResource resource() {
+        return set.resource(tuple.sides());
     }
 
     /** Formats the element in nft syntax, in which raw packet bytes are numbers. */

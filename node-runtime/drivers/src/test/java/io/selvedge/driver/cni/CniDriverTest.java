@@ -15,7 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,7 +34,7 @@ class CniDriverTest extends CniContract {
     }
 
     @Override
-    protected void drift(String key) throws IOException {
+    protected void drift(Conflist resource) throws IOException {
         Files.delete(file());
     }
 
@@ -101,7 +100,7 @@ class CniDriverTest extends CniContract {
         var driver = new CniDriver(directory.resolve("net.d"), directory, null);
         driver.apply(
                 new HostResourceDiff<>(
-                        new TreeSet<>(),
+                        List.of(),
                         List.of(
                                 new PlannedResource<>(
                                         conflist, new PlanReason("test", List.of())))));
@@ -130,7 +129,7 @@ class CniDriverTest extends CniContract {
         openDriver()
                 .apply(
                         new HostResourceDiff<>(
-                                new TreeSet<>(), List.copyOf(desired(firstPlan()).values())));
+                                List.of(), List.copyOf(desired(firstPlan()).values())));
         reconcile(firstPlan());
 
         assertThat(Files.getLastModifiedTime(file())).isEqualTo(written);
@@ -164,7 +163,7 @@ class CniDriverTest extends CniContract {
         openDriver()
                 .apply(
                         new HostResourceDiff<>(
-                                new TreeSet<>(), List.copyOf(desired(firstPlan()).values())));
+                                List.of(), List.copyOf(desired(firstPlan()).values())));
         assertThat(file()).hasContent(chained);
 
         reconcile(secondPlan());

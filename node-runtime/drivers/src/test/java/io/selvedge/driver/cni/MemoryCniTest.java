@@ -15,7 +15,7 @@ class MemoryCniTest extends CniContract {
     }
 
     @Override
-    protected void drift(String key) {
-        memory.drift(key);
+    protected void drift(Conflist resource) {
+        memory.drift(resource);
     }
 }

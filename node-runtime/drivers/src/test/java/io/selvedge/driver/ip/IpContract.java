@@ -6,9 +6,13 @@ import io.selvedge.driver.DriverContract;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpResource;
+import io.selvedge.plan.IpResource.Route;
+import io.selvedge.plan.IpResource.Rule;
+import io.selvedge.plan.Uplink;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The driver contract for IP drivers. The two plans describe a dual-stack edge node before and
@@ -29,30 +33,37 @@ abstract class IpContract extends DriverContract<IpResource> {
                 new IpResource.Address(IpAddress.parse("100.71.0.11"), "selvedge0"),
                 new IpResource.Address(IpAddress.parse("10.244.1.1"), "selvedge0"),
                 new IpResource.Address(IpAddress.parse("fd71::11"), "selvedge0"),
-                new IpResource.UnreachableRoute(Cidr.parse("10.244.0.0/16")),
-                new IpResource.UnreachableRoute(Cidr.parse("100.71.0.9/32")),
+                Route.unreachable(Cidr.parse("10.244.0.0/16")),
+                Route.unreachable(Cidr.parse("100.71.0.9/32")),
                 edgeRoute("10.244.5.0/24", "10.244.0.0", "100.71.0.11"),
                 edgeRoute("fd44:0:0:5::/64", "fd46::1", "fd71::11"),
-                new IpResource.EdgeRoute(Cidr.parse("10.244.6.0/24"), null),
-                new IpResource.EdgeRoute(Cidr.parse("fd44:0:0:6::/64"), null),
-                new IpResource.UnreachableRoute(Cidr.parse("fd44::/48")),
-                new IpResource.UnreachableRoute(Cidr.parse("fd45::1/128")),
-                new IpResource.DeviceRoute(Cidr.parse("10.96.0.0/16"), "selvedge0"),
-                new IpResource.DeviceRoute(Cidr.parse("fd96::/112"), "selvedge0"),
+                Route.edge(Cidr.parse("10.244.6.0/24"), null),
+                Route.edge(Cidr.parse("fd44:0:0:6::/64"), null),
+                Route.unreachable(Cidr.parse("fd44::/48")),
+                Route.unreachable(Cidr.parse("fd45::1/128")),
+                Route.toDevice(Cidr.parse("10.96.0.0/16"), "selvedge0"),
+                Route.toDevice(Cidr.parse("fd96::/112"), "selvedge0"),
                 new IpResource.PodBridge("cni0", PODS),
                 new IpResource.ProbePod("cni0", PODS),
-                new IpResource.RuleToMain(Cidr.parse("10.244.1.0/24"), 100),
-                new IpResource.RuleToMain(Cidr.parse("10.9.9.9/32"), 100),
-                new IpResource.RuleToMain(Cidr.parse("fd44:0:0:1::/64"), 100),
-                new IpResource.UnderlayRule(Cidr.parse("10.244.77.0/24"), "lo", 101),
-                new IpResource.UnderlayRule(Cidr.parse("fd44:0:0:77::/64"), "cni0", 102),
-                new IpResource.RuleToTable(false, 219, 210),
-                new IpResource.RuleToTable(true, 219, 210),
-                new IpResource.ProbeRule(IpAddress.parse("100.71.0.11"), 221, 90),
-                new IpResource.ProbeRejectRule(IpAddress.parse("100.71.0.11"), 91),
-                new IpResource.ProbeRule(IpAddress.parse("fd71::11"), 221, 92),
-                new IpResource.ProbeReplyRule(IpAddress.parse("fd71::11"), "ipsec1", 221, 93),
-                new IpResource.ProbeRejectRule(IpAddress.parse("fd71::11"), 94),
+                Rule.toMain(Cidr.parse("10.244.1.0/24"), 100),
+                Rule.toMain(Cidr.parse("10.9.9.9/32"), 100),
+                Rule.toMain(Cidr.parse("fd44:0:0:1::/64"), 100),
+                Rule.toMain(Cidr.parse("10.244.77.0/24"), "lo", 101),
+                Rule.toMain(Cidr.parse("fd44:0:0:77::/64"), "cni0", 102),
+                Rule.toTable(false, 219, 210),
+                Rule.toTable(true, 219, 210),
+                Rule.probes(IpAddress.parse("100.71.0.11"), 221, 90),
+                Rule.rejectProbes(IpAddress.parse("100.71.0.11"), 91),
+                Rule.probes(IpAddress.parse("fd71::11"), 221, 92),
+                Rule.probeReplies(IpAddress.parse("fd71::11"), "ipsec1", 221, 93),
+                Rule.rejectProbes(IpAddress.parse("fd71::11"), 94),
+                Rule.nonDefaultRoutes(false, 95),
+                Rule.nonDefaultRoutes(true, 95),
+                Rule.fromSource(IpAddress.parse("fd71::11"), 0x5e000001, 96),
+                Rule.inboundOverlay(false, 97),
+                uplinkRoute("0.0.0.0/0", "100.71.0.11", IpAddress.parse("192.0.2.9")),
+                uplinkRoute("::/0", "fd71::11", IpAddress.parse("fe80::1")),
+                uplinkRoute("198.51.100.9/32", "100.71.0.11", null),
                 new IpResource.DeviceForwarding("lo"),
                 new IpResource.Sysctl(SETTING, "0"));
     }
@@ -63,22 +74,29 @@ abstract class IpContract extends DriverContract<IpResource> {
                 new IpResource.Device("selvedge0"),
                 new IpResource.Address(IpAddress.parse("100.71.0.11"), "selvedge0"),
                 new IpResource.Address(IpAddress.parse("10.244.7.1"), "selvedge0"),
-                new IpResource.UnreachableRoute(Cidr.parse("10.244.0.0/16")),
-                new IpResource.UnreachableRoute(Cidr.parse("10.245.0.0/16")),
+                Route.unreachable(Cidr.parse("10.244.0.0/16")),
+                Route.unreachable(Cidr.parse("10.245.0.0/16")),
                 edgeRoute("10.244.6.0/24", "10.244.0.0", "100.71.0.11"),
-                new IpResource.EdgeRoute(Cidr.parse("10.244.5.0/24"), null),
-                new IpResource.EdgeRoute(Cidr.parse("fd44:0:0:5::/64"), null),
-                new IpResource.DeviceRoute(Cidr.parse("10.97.0.0/16"), "selvedge0"),
+                Route.edge(Cidr.parse("10.244.5.0/24"), null),
+                Route.edge(Cidr.parse("fd44:0:0:5::/64"), null),
+                Route.toDevice(Cidr.parse("10.97.0.0/16"), "selvedge0"),
                 new IpResource.PodBridge("cni0", OTHER_PODS),
                 new IpResource.ProbePod("cni0", OTHER_PODS),
-                new IpResource.RuleToMain(Cidr.parse("10.244.7.0/24"), 100),
+                Rule.toMain(Cidr.parse("10.244.7.0/24"), 100),
                 new IpResource.DeviceForwarding("lo"),
                 new IpResource.Sysctl(SETTING, "1"));
     }
 
     private static IpResource edgeRoute(String to, String via, String source) {
-        return new IpResource.EdgeRoute(
+        return Route.edge(
                 Cidr.parse(to),
                 new IpResource.NextHop(IpAddress.parse(via), "selvedge0", IpAddress.parse(source)));
+    }
+
+    private static IpResource uplinkRoute(String to, String source, @Nullable IpAddress router) {
+        return Route.uplink(
+                Cidr.parse(to),
+                0x5e000001,
+                new Uplink("selvedge0", IpAddress.parse(source), router));
     }
 }

@@ -8,9 +8,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.IpAddress;
 import io.selvedge.plan.HostNetworkSettings;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.IpResource;
+import io.selvedge.plan.IpResource.Route;
+import io.selvedge.plan.IpResource.Rule;
 import java.io.IOException;
 import java.util.List;
 import java.util.TreeSet;
@@ -45,54 +47,27 @@ class IpDriverNetnsIT extends IpContract {
     }
 
     @Override
-    protected boolean isPermanent(String key) {
-        return key.startsWith("sysctl ") || key.startsWith("forwarding ");
+    protected boolean isPermanent(HostResource resource) {
+        return resource instanceof IpResource.Sysctl
+                || resource instanceof IpResource.DeviceForwarding;
     }
 
     @Override
-    protected void drift(String key) {
-        var rest = key.substring(key.indexOf(' ') + 1);
-        switch (IpResourceKeyParser.parse(key)) {
-            case IpResource.Device _ -> node.exec("ip link del " + rest);
-            case IpResource.Address(var address, _) ->
-                    node.exec("ip address del %s dev selvedge0".formatted(address.asCidr()));
-            case IpResource.UnreachableRoute _ -> node.exec("ip route del unreachable " + rest);
-            case IpResource.EdgeRoute(var to, _) ->
-                    node.exec("ip route del %s table 223".formatted(to));
-            case IpResource.DeviceRoute _ -> node.exec("ip route del " + rest);
-            case IpResource.RuleToMain(var to, _) ->
-                    node.exec("ip %s rule del to %s".formatted(to.isV6() ? "-6" : "-4", to));
-            case IpResource.UnderlayRule rule ->
-                    node.exec(
-                            "ip %s rule del priority %d"
-                                    .formatted(rule.to().isV6() ? "-6" : "-4", rule.priority()));
-            case IpResource.RuleToTable rule ->
-                    node.exec(
-                            "ip %s rule del priority %d"
-                                    .formatted(rule.v6() ? "-6" : "-4", rule.priority()));
-            case IpResource.ProbeRule rule -> deleteRule(rule.from(), rule.priority());
-            case IpResource.ProbeReplyRule rule -> deleteRule(rule.from(), rule.priority());
-            case IpResource.ProbeRejectRule rule -> deleteRule(rule.from(), rule.priority());
-            case IpResource.SourceRule rule -> deleteRule(rule.from(), rule.priority());
-            case IpResource.NonDefaultRoutesRule _, IpResource.UplinkRoute _ ->
-                    throw new AssertionError("covered by UplinksIT");
-            case IpResource.BypassRule _ -> throw new AssertionError("derived from other rules");
-            case IpResource.PodBridge(var name, _) ->
-                    node.exec("ip address flush dev %s scope global".formatted(name));
-            case IpResource.ProbePod _ -> node.exec("ip link del selvedge-probe");
-            case IpResource.OverlayDevice _,
-                    IpResource.InboundOverlayRoute _,
-                    IpResource.InboundOverlayRule _ ->
-                    throw new AssertionError("covered by OverlayNetnsIT");
-            case IpResource.PathRoute _, IpResource.ProbeRoute _, IpResource.OverlayRoute _ ->
-                    throw new AssertionError("managed by another driver");
-            case IpResource.DeviceForwarding _, IpResource.Sysctl _ ->
-                    throw new AssertionError("a kernel setting cannot be removed");
-        }
-    }
-
-    private void deleteRule(IpAddress from, int priority) {
-        node.exec("ip %s rule del priority %d".formatted(from.isV6() ? "-6" : "-4", priority));
+    protected void drift(IpResource resource) {
+        node.exec(
+                switch (resource) {
+                    case IpResource.Device(var name) -> "ip link del " + name;
+                    case IpResource.Address(var address, var device) ->
+                            "ip address del %s dev %s".formatted(address.asCidr(), device);
+                    case Route route ->
+                            "ip route del %s table %d".formatted(route.to(), route.table());
+                    case Rule rule ->
+                            (rule.v6() ? "ip -6 rule del" : "ip rule del") + rule.arguments();
+                    case IpResource.PodBridge(var name, _) ->
+                            "ip address flush dev %s scope global".formatted(name);
+                    case IpResource.ProbePod _ -> "ip link del selvedge-probe";
+                    default -> throw new AssertionError("cannot remove " + resource);
+                });
     }
 
     @Test
@@ -118,7 +93,8 @@ class IpDriverNetnsIT extends IpContract {
         reconcile(firstPlan());
         for (var setting : List.of("forwarding=0", "rp_filter=1")) {
             node.exec("sysctl -q -w net.ipv4.conf.lo." + setting);
-            assertThat(openDriver().observe()).doesNotContain("forwarding dev lo");
+            assertThat(HostResource.keys(openDriver().observe()))
+                    .doesNotContain("forwarding dev lo");
             reconcile(firstPlan());
             assertApplied(firstPlan());
         }
@@ -242,10 +218,9 @@ class IpDriverNetnsIT extends IpContract {
         var all = Cidr.parse(cluster);
         var plan =
                 List.<IpResource>of(
-                        new IpResource.UnreachableRoute(all),
-                        new IpResource.RuleToMain(
-                                Cidr.parse(pods), HostNetworkSettings.FIRST_PRIORITY),
-                        new IpResource.RuleToMain(all, HostNetworkSettings.LAST_PRIORITY),
+                        Route.unreachable(all),
+                        Rule.toMain(Cidr.parse(pods), HostNetworkSettings.FIRST_PRIORITY),
+                        Rule.toMain(all, HostNetworkSettings.LAST_PRIORITY),
                         new IpResource.BypassRule(all));
         var ip = "ip " + family + " ";
         var initialRules = node.exec(ip + "rule");
@@ -298,6 +273,8 @@ class IpDriverNetnsIT extends IpContract {
         node.exec("ip address add 192.0.2.1/32 dev foreign0");
         node.exec("ip route add unreachable 10.250.0.0/16 metric 4278198272");
         node.exec("ip route add 10.96.0.0/24 dev foreign0");
+        node.exec("ip route add 10.97.0.0/24 dev foreign0 table 500 proto 83");
+        node.exec("ip route add 10.98.0.0/24 dev foreign0 table 223");
         node.exec("ip rule add to 10.250.1.0/24 lookup main priority 99");
         var foreign = snapshot();
         assertThat(openDriver().observe()).allMatch(this::isPermanent);
@@ -357,11 +334,13 @@ class IpDriverNetnsIT extends IpContract {
         var early = new IpResource.Sysctl("net.ipv4.conf.ipsec0.send_redirects", "0");
         var plan = List.<IpResource>of(new IpResource.Device("selvedge0"), early);
         assertThatThrownBy(() -> reconcile(plan)).hasMessageContaining("ipsec0");
-        assertThat(openDriver().observe()).contains("device selvedge0");
+        assertThat(HostResource.keys(openDriver().observe())).contains("device selvedge0");
     }
 
     private String snapshot() {
         return node.exec("ip route show table main")
+                + node.exec("ip route show table 500")
+                + node.exec("ip route show table 223")
                 + node.exec("ip rule show")
                 + node.exec("ip -o address show scope global");
     }

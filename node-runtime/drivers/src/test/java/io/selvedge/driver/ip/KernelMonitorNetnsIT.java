@@ -136,7 +136,7 @@ class KernelMonitorNetnsIT {
             node.exec("sysctl -qw net.ipv4.conf.lo.arp_ignore=2");
             assertThat(ip.observe())
                     .as("a change without an event")
-                    .anyMatch(key -> key.endsWith("2"));
+                    .anyMatch(each -> each.key().endsWith("2"));
 
             // The drivers must see these changes even before the monitor has read the events.
             var blocked = new CompletableFuture<Boolean>();

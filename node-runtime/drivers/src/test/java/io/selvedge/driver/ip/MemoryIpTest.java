@@ -20,8 +20,8 @@ class MemoryIpTest extends IpContract {
     }
 
     @Override
-    protected void drift(String key) {
-        memory.drift(key);
+    protected void drift(IpResource resource) {
+        memory.drift(resource);
     }
 
     @Test

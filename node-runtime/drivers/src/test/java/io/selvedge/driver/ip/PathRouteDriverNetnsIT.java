@@ -10,6 +10,7 @@ import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpResource;
+import io.selvedge.plan.IpResource.Route;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -46,7 +47,7 @@ class PathRouteDriverNetnsIT extends DriverContract<IpResource> {
                 path("10.244.2.0/24", "10.244.1.1"),
                 path("100.71.0.12/32", "100.71.0.11"),
                 path("10.244.5.0/24", "10.244.1.1").withMtu(1280),
-                new IpResource.ProbeRoute(
+                Route.probe(
                         IpAddress.parse("100.71.0.12"), "ipsec1", IpAddress.parse("100.71.0.11")));
     }
 
@@ -59,10 +60,9 @@ class PathRouteDriverNetnsIT extends DriverContract<IpResource> {
     }
 
     @Override
-    protected void drift(String key) {
-        node.exec(
-                "ip route del %s table %d"
-                        .formatted(key.split(" ", -1)[1], key.startsWith("path ") ? 219 : 222));
+    protected void drift(IpResource resource) {
+        var route = (Route) resource;
+        node.exec("ip route del %s table %d".formatted(route.to(), route.table()));
     }
 
     @Test
@@ -73,7 +73,7 @@ class PathRouteDriverNetnsIT extends DriverContract<IpResource> {
         assertThat(node.exec("ip route show table 219")).contains("10.9.0.0/16");
     }
 
-    private static IpResource.PathRoute path(String to, String source) {
-        return new IpResource.PathRoute(Cidr.parse(to), "ipsec1", IpAddress.parse(source));
+    private static Route path(String to, String source) {
+        return Route.path(Cidr.parse(to), "ipsec1", IpAddress.parse(source));
     }
 }

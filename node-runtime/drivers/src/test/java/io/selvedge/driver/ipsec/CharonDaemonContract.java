@@ -13,6 +13,7 @@ import io.selvedge.jvici.ViciMessage;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSas;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource.Selectors;
 import io.selvedge.testkit.FixtureResetExtension;
@@ -102,10 +103,10 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
         assertThat(leftCharon.process()).isNull();
 
         client.apply(HostResourceDiff.between(client.observe(), onDemand.required(planned)));
-        assertThat(client.observe()).isEqualTo(planned.keySet());
+        assertThat(HostResource.keys(client.observe())).isEqualTo(planned.keySet());
 
         var restarted = new OnDemandCharon(leftCharon, LEFT_KEY);
-        assertThat(restarted.newClient().observe()).isEqualTo(planned.keySet());
+        assertThat(HostResource.keys(restarted.newClient().observe())).isEqualTo(planned.keySet());
         assertThat(restarted.required(keyOnly)).isEqualTo(keyOnly);
     }
 
@@ -544,7 +545,7 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
         assertThatThrownBy(this::connect)
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("ike.key does not match the public key");
-        assertThat(left.observe()).containsExactly(leftToRight().key());
+        assertThat(HostResource.keys(left.observe())).containsExactly(leftToRight().key());
     }
 
     @Test

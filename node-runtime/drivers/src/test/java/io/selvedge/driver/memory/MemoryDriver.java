@@ -6,9 +6,8 @@ import io.selvedge.driver.Driver;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import java.io.IOException;
-import java.util.Collections;
-import java.util.SortedSet;
-import java.util.TreeSet;
+import java.util.List;
+import java.util.TreeMap;
 
 /**
  * An in-memory fake {@link Driver} for any kind of resource. Tests can inject failures in advance.
@@ -17,7 +16,7 @@ import java.util.TreeSet;
  */
 public final class MemoryDriver<R extends HostResource> implements Driver<R> {
     private final String name;
-    private final TreeSet<String> appliedKeys = new TreeSet<>();
+    private final TreeMap<String, R> installed = new TreeMap<>();
     private int failuresLeft;
     private int operations;
 
@@ -31,8 +30,8 @@ public final class MemoryDriver<R extends HostResource> implements Driver<R> {
     }
 
     @Override
-    public synchronized SortedSet<String> observe() {
-        return Collections.unmodifiableSortedSet(new TreeSet<>(appliedKeys));
+    public synchronized List<R> observe() {
+        return List.copyOf(installed.values());
     }
 
     @Override
@@ -40,14 +39,14 @@ public final class MemoryDriver<R extends HostResource> implements Driver<R> {
         int additions = diff.add().size();
         boolean fails = failuresLeft > 0;
         for (var planned : diff.add().subList(0, fails ? additions / 2 : additions)) {
-            appliedKeys.add(planned.resource().key());
+            installed.put(planned.resource().key(), planned.resource());
             operations++;
         }
         if (fails) {
             failuresLeft--;
             throw new IOException(name + ": injected failure; apply again");
         }
-        appliedKeys.removeAll(diff.remove());
+        diff.remove().forEach(each -> installed.remove(each.key()));
         operations += diff.remove().size();
     }
 
@@ -57,8 +56,8 @@ public final class MemoryDriver<R extends HostResource> implements Driver<R> {
     }
 
     /** Removes a resource, as another program might. */
-    public synchronized void drift(String key) {
-        appliedKeys.remove(key);
+    public synchronized void drift(R resource) {
+        installed.remove(resource.key());
     }
 
     /** Returns the total number of resources added and removed so far. */

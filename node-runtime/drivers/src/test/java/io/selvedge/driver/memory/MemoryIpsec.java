@@ -5,6 +5,7 @@ package io.selvedge.driver.memory;
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.model.IkeKey;
 import io.selvedge.paths.IkeSa;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
 import java.io.IOException;
@@ -12,8 +13,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
-import java.util.SortedSet;
-import java.util.TreeSet;
 
 /** A fake {@link IpsecBackend} that uses a {@link MemoryIkeDaemon}. Not thread-safe. */
 public final class MemoryIpsec implements IpsecBackend {
@@ -36,10 +35,10 @@ public final class MemoryIpsec implements IpsecBackend {
     }
 
     @Override
-    public SortedSet<String> observe() {
-        var observed = new TreeSet<String>();
-        daemon.keys().forEach(key -> observed.add(new IpsecResource.OwnKey(key).key()));
-        daemon.connections().values().forEach(connection -> observed.add(connection.key()));
+    public List<HostResource> observe() {
+        var observed = new ArrayList<HostResource>();
+        daemon.keys().forEach(key -> observed.add(new IpsecResource.OwnKey(key)));
+        observed.addAll(daemon.connections().values());
         return observed;
     }
 
@@ -65,9 +64,9 @@ public final class MemoryIpsec implements IpsecBackend {
                 }
             }
         }
-        for (String key : diff.remove()) {
-            daemon.keys().removeIf(own -> new IpsecResource.OwnKey(own).key().equals(key));
-            daemon.connections().values().removeIf(connection -> connection.key().equals(key));
+        for (var removed : diff.remove()) {
+            daemon.keys().removeIf(own -> new IpsecResource.OwnKey(own).equals(removed));
+            daemon.connections().values().removeIf(connection -> connection.equals(removed));
         }
         if (!rejected.isEmpty()) {
             throw new IOException("the IKE daemon rejected: " + String.join("; ", rejected));

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
@@ -47,10 +48,12 @@ class BootFilterDriverTest {
         var driver = new BootFilterDriver(dataDir);
         var desired = driver.desired(plan(1, Map.of()));
         driver.apply(HostResourceDiff.between(driver.observe(), desired));
-        assertThat(driver.observe()).containsExactly(desired.firstKey());
+        assertThat(HostResource.keys(driver.observe())).containsExactly(desired.firstKey());
 
         Files.writeString(dataDir.resolve(BootFilterDriver.FILE), "flush ruleset\n");
-        assertThat(driver.observe()).hasSize(1).doesNotContain(desired.firstKey());
+        assertThat(HostResource.keys(driver.observe()))
+                .hasSize(1)
+                .doesNotContain(desired.firstKey());
     }
 
     private static Plan plan(int node, Map<String, List<Integer>> communities) {

@@ -15,7 +15,7 @@ class MemoryNftTest extends NftContract {
     }
 
     @Override
-    protected void drift(String key) {
-        memory.drift(key);
+    protected void drift(FilterResource resource) {
+        memory.drift(resource);
     }
 }

@@ -7,13 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
+import io.selvedge.plan.OpaqueResource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,14 +38,14 @@ class NftDriverNetnsIT extends NftContract {
     }
 
     @Override
-    protected void drift(String key) throws IOException {
-        if (key.startsWith("skeleton")) {
+    protected void drift(FilterResource resource) throws IOException {
+        if (resource instanceof FilterResource.FixedRules) {
             node.exec("nft flush chain inet selvedge judge");
             return;
         }
         var lost =
                 NftIntervalMerger.of(
-                        List.of(NftFilterElement.parse(key).findFirst().orElseThrow()));
+                        List.of(NftFilterElement.of(resource).findFirst().orElseThrow()));
         var all = NftTable.parse(node.exec("nft -j list table inet selvedge")).cover();
         // A covered element is not in the set itself, so delete the installed elements that overlap
         // it.
@@ -88,12 +89,12 @@ class NftDriverNetnsIT extends NftContract {
     void keepsPacketsCountedAfterCachedListingWhenReplacingTable() throws IOException {
         reconcile(firstPlan());
         var driver = new NftDriver(node.commands(), state, () -> 0);
-        assertThat(driver.observe()).contains(SKELETON.key());
+        assertThat(HostResource.keys(driver.observe())).contains(SKELETON.key());
         nft("add chain inet selvedge count { type filter hook output priority 0; }");
         nft("add rule inet selvedge count icmp type echo-request counter name pair_dropped");
         node.exec("ping -c1 127.0.0.1");
         Files.delete(state.resolve("nft.seal"));
-        assertThat(driver.observe()).contains("skeleton altered");
+        assertThat(HostResource.keys(driver.observe())).contains("skeleton altered");
 
         driver.apply(diffTo(firstPlan()));
 
@@ -105,15 +106,17 @@ class NftDriverNetnsIT extends NftContract {
     void leavesElementAddedAfterObserveToNextReconcile() throws IOException {
         reconcile(firstPlan());
         var driver = openDriver();
-        var elements = new TreeSet<>(driver.observe());
-        var skeleton = elements.stream().filter(key -> key.startsWith("skeleton")).toList();
+        var elements = new ArrayList<HostResource>(driver.observe());
+        var skeleton = elements.stream().filter(OpaqueResource.class::isInstance).toList();
         skeleton.forEach(elements::remove);
 
         nft("add element inet selvedge pairs4 { 1.1.1.1 . 2.2.2.2 }");
 
         driver.apply(new HostResourceDiff<>(elements, List.of()));
 
-        assertThat(driver.observe()).hasSize(2).containsAll(skeleton);
+        assertThat(HostResource.keys(driver.observe()))
+                .hasSize(2)
+                .containsAll(HostResource.keys(skeleton));
         reconcile(firstPlan());
         assertApplied(firstPlan());
     }
@@ -124,7 +127,7 @@ class NftDriverNetnsIT extends NftContract {
         Files.delete(state.resolve("nft.seal"));
         var diff = diffTo(firstPlan());
         assertThat(diff.add()).extracting(each -> each.resource()).containsExactly(SKELETON);
-        assertThat(diff.remove()).containsExactly("skeleton altered");
+        assertThat(HostResource.keys(diff.remove())).containsExactly("skeleton altered");
         openDriver().apply(diff);
         assertApplied(firstPlan());
     }

@@ -9,6 +9,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.trust.View;
@@ -106,8 +107,11 @@ final class EdgePathCheck implements HostCheck {
         interval = INTERVAL_MILLIS * Math.max(1, agents / prefixes.size());
         var byHop = new LinkedHashMap<IpResource.NextHop, List<Cidr>>();
         for (var planned : plan.ip().values()) {
-            if (planned.resource() instanceof IpResource.EdgeRoute(var to, var hop)
-                    && !plan.cloud().connectorsByRemotePrefix().containsKey(to)) {
+            if (planned.resource() instanceof IpResource.Route route
+                    && route.table() == HostNetworkSettings.EDGE_TABLE
+                    && !plan.cloud().connectorsByRemotePrefix().containsKey(route.to())) {
+                var to = route.to();
+                var hop = route.nextHop();
                 var connectors =
                         prefixes.getOrDefault(to, List.of()).stream()
                                 .filter(each -> each.isV6() == to.isV6())

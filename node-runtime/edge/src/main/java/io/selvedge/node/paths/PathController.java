@@ -28,6 +28,7 @@ import io.selvedge.paths.StunResult;
 import io.selvedge.paths.liveness.ProbeLog;
 import io.selvedge.paths.select.ClusterPathSelector;
 import io.selvedge.paths.select.PathSelector;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.PeerPlan.Daemon;
@@ -35,6 +36,7 @@ import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -128,7 +130,7 @@ public final class PathController implements AutoCloseable {
     private @Nullable RemoteEdgeReporter remoteEdges;
 
     private SortedMap<String, PeerPath> paths = new TreeMap<>();
-    private @Nullable SortedSet<String> routes;
+    private @Nullable Collection<? extends HostResource> routes;
     private @Nullable SortedSet<String> appliedRoutes;
     private final Map<Daemon, SaListDebouncer> debouncers = new EnumMap<>(Daemon.class);
     private final Set<Daemon> unavailable = EnumSet.noneOf(Daemon.class);
@@ -456,7 +458,10 @@ public final class PathController implements AutoCloseable {
         LOG.atInfo()
                 .addKeyValue("cause", cause)
                 .addKeyValue("left", decision.abandoned())
-                .log("updating path routes: add {}, remove {}", added, diff.remove());
+                .log(
+                        "updating path routes: add {}, remove {}",
+                        added,
+                        HostResource.keys(diff.remove()));
         var driver = deps.routes();
         deps.ledger().add(driver.name(), diff.size(), cause, deps.clock().instant());
         routes = null;
@@ -469,7 +474,7 @@ public final class PathController implements AutoCloseable {
             return diff.add().getFirst().reason().toString();
         }
         return decision.abandoned().isEmpty()
-                ? "no longer planned: " + diff.remove().first()
+                ? "no longer planned: " + diff.remove().getFirst().key()
                 : String.join("; ", decision.abandoned().values());
     }
 

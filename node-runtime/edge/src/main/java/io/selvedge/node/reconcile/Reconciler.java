@@ -131,7 +131,9 @@ public final class Reconciler {
                 .addKeyValue("driver", driver.name())
                 .addKeyValue("cause", cause)
                 .addKeyValue("add", keys(diff))
-                .addKeyValue("remove", diff.remove().stream().limit(LOGGED_MAX).toList())
+                .addKeyValue(
+                        "remove",
+                        diff.remove().stream().limit(LOGGED_MAX).map(HostResource::key).toList())
                 .addKeyValue("operations", diff.size())
                 .log("reconcile");
         ledger.add(driver.name(), diff.size(), cause, clock.instant());
@@ -140,7 +142,7 @@ public final class Reconciler {
             warnOfRepeatedRepairs(
                     stage.name(),
                     diff.add().isEmpty()
-                            ? diff.remove().first()
+                            ? diff.remove().getFirst().key()
                             : diff.add().getFirst().resource().key());
         }
     }
@@ -170,7 +172,7 @@ public final class Reconciler {
 
     private static <R extends HostResource> String cause(HostResourceDiff<R> diff, Plan plan) {
         return diff.add().isEmpty()
-                ? "no longer in the plan: " + diff.remove().first()
+                ? "no longer in the plan: " + diff.remove().getFirst().key()
                 : plan.reasonFor(diff.add().getFirst()).toString();
     }
 

@@ -122,8 +122,8 @@ class PathsActorTest {
         awaitPath(PathType.LAN);
         assertThat(directRoutes())
                 .containsExactly(
-                        "path 10.244.2.0/24 dev ipsec1 src 10.244.1.1",
-                        "path 127.0.83.12/32 dev ipsec1 src 127.0.83.11");
+                        "route 10.244.2.0/24 table 219 dev ipsec1 src 10.244.1.1",
+                        "route 127.0.83.12/32 table 219 dev ipsec1 src 127.0.83.11");
     }
 
     @Test
@@ -236,7 +236,8 @@ class PathsActorTest {
      */
     private List<String> directRoutes() {
         return routes.observe().stream()
-                .filter(key -> key.startsWith("path ") && key.contains("dev ipsec1"))
+                .map(IpResource::key)
+                .filter(key -> key.contains("table 219 dev ipsec1"))
                 .toList();
     }
 

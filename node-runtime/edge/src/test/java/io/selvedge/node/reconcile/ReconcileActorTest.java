@@ -10,13 +10,16 @@ import akka.actor.typed.ActorRef;
 import akka.actor.typed.SupervisorStrategy;
 import akka.actor.typed.javadsl.Behaviors;
 import io.selvedge.driver.memory.MemoryDriver;
+import io.selvedge.model.Cidr;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeEffect.ReconcileKind;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.IpResource;
+import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.Plan;
 import java.time.InstantSource;
 import java.util.List;
@@ -45,7 +48,7 @@ class ReconcileActorTest {
     void reportsPlanAfterApplyingIt() {
         spawn().tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
         core.expectMessage(new NodeInput.PlanApplied(plan));
-        assertThat(ip.observe()).isEqualTo(plan.ip().keySet());
+        assertThat(HostResource.keys(ip.observe())).isEqualTo(plan.ip().keySet());
         assertThat(statusRegistry.host().fullyApplied()).isTrue();
     }
 
@@ -66,10 +69,11 @@ class ReconcileActorTest {
         var actor = spawn();
         actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
         core.expectMessage(new NodeInput.PlanApplied(plan));
-        ip.drift("unreachable 10.244.0.0/16");
+        ip.drift(Route.unreachable(Cidr.parse("10.244.0.0/16")));
         actor.tell(new NodeEffect.Reconcile(plan, ReconcileKind.DRIFT));
         core.expectMessage(new NodeInput.PlanApplied(plan));
-        assertThat(ip.observe()).contains("unreachable 10.244.0.0/16");
+        assertThat(HostResource.keys(ip.observe()))
+                .contains("route unreachable 10.244.0.0/16 metric 4278198272");
     }
 
     @Test

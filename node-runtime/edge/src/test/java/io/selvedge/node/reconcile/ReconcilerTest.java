@@ -6,13 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.driver.memory.MemoryDriver;
+import io.selvedge.model.Cidr;
 import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.Heartbeats;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.plan.Conflist;
 import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.HostResource;
 import io.selvedge.plan.IpResource;
+import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
 import java.time.Duration;
@@ -51,9 +54,9 @@ class ReconcilerTest {
     @Test
     void appliesPlanAndThenDoesNothing() throws IOException {
         reconciler.reconcile(plan, false);
-        assertThat(ip.observe()).isEqualTo(plan.ip().keySet());
-        assertThat(nft.observe()).isEqualTo(plan.filter().keySet());
-        assertThat(cni.observe()).isEqualTo(plan.cni().keySet());
+        assertThat(HostResource.keys(ip.observe())).isEqualTo(plan.ip().keySet());
+        assertThat(HostResource.keys(nft.observe())).isEqualTo(plan.filter().keySet());
+        assertThat(HostResource.keys(cni.observe())).isEqualTo(plan.cni().keySet());
         int operations = ip.operations() + nft.operations() + cni.operations();
         var counted = ledger.entries();
         reconciler.reconcile(plan, true);
@@ -68,7 +71,7 @@ class ReconcilerTest {
         assertThat(ip.observe()).isNotEmpty();
         assertThat(cni.observe()).isEmpty();
         reconciler.reconcile(plan, false);
-        assertThat(nft.observe()).isEqualTo(plan.filter().keySet());
+        assertThat(HostResource.keys(nft.observe())).isEqualTo(plan.filter().keySet());
         assertThat(cni.observe()).isNotEmpty();
     }
 
@@ -76,7 +79,7 @@ class ReconcilerTest {
     void appliesFilterEvenWhenRoutesFail() {
         ip.failNext(1);
         assertThatThrownBy(() -> reconciler.reconcile(plan, false)).isInstanceOf(IOException.class);
-        assertThat(nft.observe()).isEqualTo(plan.filter().keySet());
+        assertThat(HostResource.keys(nft.observe())).isEqualTo(plan.filter().keySet());
         assertThat(cni.observe()).isEmpty();
         assertThat(problems.faults()).containsOnlyKeys("routes");
     }
@@ -132,9 +135,10 @@ class ReconcilerTest {
     @Test
     void restoresRemovedResourceAndRecordsDrift() throws IOException {
         reconciler.reconcile(plan, false);
-        ip.drift("unreachable 10.244.0.0/16");
+        ip.drift(Route.unreachable(Cidr.parse("10.244.0.0/16")));
         reconciler.reconcile(plan, true);
-        assertThat(ip.observe()).contains("unreachable 10.244.0.0/16");
+        assertThat(HostResource.keys(ip.observe()))
+                .contains("route unreachable 10.244.0.0/16 metric 4278198272");
         assertThat(Objects.requireNonNull(ledger.entries().get("ip")).lastCause())
                 .startsWith("drift: fail closed");
     }
@@ -146,10 +150,13 @@ class ReconcilerTest {
         for (int repairs = 0; repairs < 5; repairs++) {
             assertThat(problems.all()).isEmpty();
             nanos.addAndGet(Duration.ofSeconds(seconds).toNanos());
-            ip.drift("unreachable 10.244.0.0/16");
+            ip.drift(Route.unreachable(Cidr.parse("10.244.0.0/16")));
             reconciler.reconcile(plan, true);
         }
-        assertThat(problems.all().toString().contains("keeps changing 'unreachable 10.244.0.0/16'"))
+        assertThat(
+                        problems.all()
+                                .toString()
+                                .contains("keeps changing 'route unreachable 10.244.0.0/16 "))
                 .isEqualTo(warns);
         nanos.addAndGet(Duration.ofMinutes(6).toNanos());
         reconciler.reconcile(plan, true);

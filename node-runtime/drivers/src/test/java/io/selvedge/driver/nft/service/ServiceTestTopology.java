@@ -135,7 +135,7 @@ final class ServiceTestTopology implements AutoCloseable {
         new NftDriver(node.commands(), state)
                 .apply(
                         new HostResourceDiff<>(
-                                new TreeSet<>(),
+                                List.of(),
                                 all.stream()
                                         .map(each ->
                                                 new PlannedResource<>(
