@@ -6,28 +6,28 @@ import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.apply.ManifestText;
 import io.selvedge.apply.ProposedChange;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.YamlText;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObject.OfCommunity;
 import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.directory.ManifestChange;
-import io.selvedge.intent.manifest.ManifestWriter;
+import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
-import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Role;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -88,24 +88,34 @@ record EdgeManifestEditor(DirectorySnapshot.Complete files, Intent intent) {
         if (intent.nodes().containsKey(edge)) {
             return change;
         }
-        var location = new SourceLocation(edge + ".yaml", 1, 1, "");
-        var roles = new TreeSet<>(List.of(Role.EDGE));
-        var pods = podCidrs();
+        var metadata = new TreeMap<String, Object>();
+        metadata.put("name", edge);
+        var labels = new TreeMap<>(Map.of(NodeManifestParser.EDGE, ""));
+        if (!site.isEmpty()) {
+            labels.put("selvedge.io/site", site);
+        }
+        metadata.put("labels", labels);
+        if (!publicAddresses.isEmpty()) {
+            var addresses = publicAddresses.stream().map(IpAddress::toString).toList();
+            metadata.put(
+                    "annotations",
+                    Map.of("fabedge.io/node-public-addresses", String.join(",", addresses)));
+        }
+        var pods = podCidrs().stream().map(Cidr::toString).toList();
         var node =
-                new NodeIntent(edge, "", roles, site, "", "", pods, List.copyOf(publicAddresses));
-        var cidrs = pods.stream().map(cidr -> new ValueWithLocation<>(cidr, location)).toList();
+                Map.of(
+                        "apiVersion",
+                        "v1",
+                        "kind",
+                        "Node",
+                        "metadata",
+                        metadata,
+                        "spec",
+                        pods.isEmpty() ? Map.of() : Map.of("podCIDRs", pods));
         var put = new TreeMap<>(change.put());
         put.put(
-                location.file(),
-                text(
-                        List.of(
-                                new OfNode(
-                                        node,
-                                        location,
-                                        cidrs,
-                                        List.of(),
-                                        DeclaredObject.CniMetadata.NONE,
-                                        false))));
+                edge + ".yaml",
+                ("---\n" + YamlText.of(new TreeMap<>(node))).getBytes(StandardCharsets.UTF_8));
         return new ManifestChange(put, change.removed());
     }
 
@@ -113,7 +123,7 @@ record EdgeManifestEditor(DirectorySnapshot.Complete files, Intent intent) {
     ManifestChange removeNode(String node) {
         return edited(declared ->
                 switch (declared) {
-                    case OfNode(var declaredNode, _, _, _, _, _)
+                    case OfNode(var declaredNode, _, _, _, _, _, _)
                             when declaredNode.name().equals(node) ->
                             null;
                     case OfCommunity community -> withoutMember(community, member(node));
@@ -131,13 +141,13 @@ record EdgeManifestEditor(DirectorySnapshot.Complete files, Intent intent) {
         }
         var members = new ArrayList<>(community.members());
         members.add(new ValueWithLocation<>(member, community.location()));
-        return new OfCommunity(community.name(), community.location(), members);
+        return community.withMembers(members);
     }
 
     private static OfCommunity withoutMember(OfCommunity community, String member) {
         var members = new ArrayList<>(community.members());
         members.removeIf(one -> one.value().equals(member));
-        return new OfCommunity(community.name(), community.location(), members);
+        return community.withMembers(members);
     }
 
     /**
@@ -257,6 +267,9 @@ record EdgeManifestEditor(DirectorySnapshot.Complete files, Intent intent) {
     }
 
     private static byte[] text(List<? extends DeclaredObject> declarations) {
-        return ManifestWriter.text(declarations).getBytes(StandardCharsets.UTF_8);
+        return declarations.stream()
+                .map(each -> "---\n" + YamlText.of(each.manifest().fields()))
+                .collect(Collectors.joining())
+                .getBytes(StandardCharsets.UTF_8);
     }
 }

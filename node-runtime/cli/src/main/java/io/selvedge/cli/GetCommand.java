@@ -3,7 +3,6 @@
 package io.selvedge.cli;
 
 import io.selvedge.apply.KindNames;
-import io.selvedge.apply.ObjectStatus;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.NamespaceOption;
 import io.selvedge.cli.support.Terminal;
@@ -187,7 +186,8 @@ final class GetCommand implements Callable<Integer> {
     private static String yaml(ListedObject object) {
         var declared = object.declared();
         if (declared != null) {
-            return ObjectStatus.manifests(List.of(declared));
+            var manifest = declared.manifest();
+            return manifest == null ? "" : "---\n" + YamlText.of(manifest);
         }
         var document = new LinkedHashMap<String, Object>();
         document.put("kind", object.kind());

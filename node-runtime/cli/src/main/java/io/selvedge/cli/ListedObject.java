@@ -126,7 +126,11 @@ record ListedObject(
                 }
                 terms.remove("");
                 cells.put("POD SELECTOR", terms.isEmpty() ? "all pods" : String.join(",", terms));
-                cells.put("TYPES", spec.list("policyTypes"));
+                var types = spec.list("policyTypes");
+                var byDefault = spec.objects("egress").isEmpty() ? "Ingress" : "Ingress,Egress";
+                cells.put(
+                        "TYPES",
+                        types.isEmpty() && !manifest.fields().isEmpty() ? byDefault : types);
             }
             case "Cluster" -> {
                 cells.put("STATE", ClusterTable.state(live));

@@ -8,7 +8,6 @@ import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.SourceLocation;
-import io.selvedge.intent.manifest.ManifestWriter;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -70,17 +69,16 @@ public record ObjectStatus(
         var objects = new TreeMap<String, ObjectStatus>();
         good.objects()
                 .forEach((key, kept) ->
-                        objects.put(key, fromLastGood(kept.declaration(), kept.file())));
+                        objects.put(key, fromLastGood(kept, kept.location().file())));
         for (var declared : whole.declarations()) {
             if (declared instanceof DeclaredObject.OfLab) {
                 continue;
             }
             var kept = good.objects().get(declared.key());
-            boolean accepted =
-                    kept != null && kept.declaration().content().equals(declared.content());
+            boolean accepted = kept != null && kept.content().equals(declared.content());
             objects.merge(
                     declared.key(),
-                    fromDeclaration(declared, accepted, kept == null ? null : kept.declaration()),
+                    fromDeclaration(declared, accepted, kept),
                     (one, other) -> one.acceptance() == Acceptance.ACCEPTED ? one : other);
         }
         for (var rejection : whole.rejections()) {
@@ -169,18 +167,7 @@ public record ObjectStatus(
 
     /** Returns the version in effect as manifest fields, or null if no version is in effect. */
     public @Nullable Map<String, Object> manifest() {
-        return effective == null ? null : ManifestWriter.write(effective);
-    }
-
-    /** Returns the versions in effect of the given objects as YAML manifests. */
-    public static String manifests(List<ObjectStatus> objects) {
-        var inEffect = new ArrayList<DeclaredObject>();
-        for (var object : objects) {
-            if (object.effective() != null) {
-                inEffect.add(object.effective());
-            }
-        }
-        return ManifestWriter.text(inEffect);
+        return effective == null ? null : effective.manifest().fields();
     }
 
     private static String kind(String title) {

@@ -7,7 +7,10 @@ import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Role;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -55,7 +58,7 @@ public sealed interface AccessRestriction {
         return switch (declaration) {
             case OfCommunity community ->
                     new Members(ValueWithLocation.values(community.members()));
-            case OfNode(var node, _, _, _, _, var readinessUnknown) ->
+            case OfNode(var node, _, _, _, _, var readinessUnknown, _) ->
                     new NodeLabels(
                             node.cloudAccess().denied(),
                             node.roles().contains(Role.RELAY),
@@ -67,12 +70,9 @@ public sealed interface AccessRestriction {
     /** Returns the declaration without the access that this restriction removes. */
     default DeclaredObject applyTo(DeclaredObject declaration) {
         return switch (this) {
-            case Members(var listed)
-                    when declaration instanceof OfCommunity(var name, var location, var members) ->
-                    new OfCommunity(
-                            name,
-                            location,
-                            members.stream()
+            case Members(var listed) when declaration instanceof OfCommunity community ->
+                    community.withMembers(
+                            community.members().stream()
                                     .filter(member -> listed.contains(member.value()))
                                     .toList());
             case NodeLabels labels when declaration instanceof OfNode node ->
@@ -88,6 +88,16 @@ public sealed interface AccessRestriction {
         var roles = new TreeSet<>(node.roles());
         roles.removeIf(role -> role == Role.RELAY && !labels.relay());
         var access = node.cloudAccess();
+        var unknown = List.of(new TreeMap<>(Map.of("type", "Ready", "status", "Unknown")));
+        var manifest =
+                declared.manifest()
+                        .with(labels.readinessUnknown() ? unknown : null, "status", "conditions");
+        if (labels.cloudDenied()) {
+            manifest = manifest.with("false", "metadata", "labels", CloudToEdgePolicy.LABEL);
+        }
+        if (!labels.relay()) {
+            manifest = manifest.with(null, "metadata", "labels", IntentAssembler.RELAY_LABEL);
+        }
         return new OfNode(
                 new NodeIntent(
                         node.name(),
@@ -106,6 +116,7 @@ public sealed interface AccessRestriction {
                 declared.podCidrs(),
                 declared.publicHosts(),
                 declared.cniMetadata(),
-                labels.readinessUnknown());
+                labels.readinessUnknown(),
+                manifest);
     }
 }

@@ -36,6 +36,9 @@ public sealed interface DeclaredObject {
 
     SourceLocation location();
 
+    /** Returns the fields that the parser has used. Parsing them again yields the same content. */
+    ManifestJson manifest();
+
     /**
      * Returns the declared values without their source locations. Two declarations with the same
      * values have equal content.
@@ -81,7 +84,8 @@ public sealed interface DeclaredObject {
             List<ValueWithLocation<Cidr>> podCidrs,
             List<ValueWithLocation<String>> publicHosts,
             CniMetadata cniMetadata,
-            boolean readinessUnknown)
+            boolean readinessUnknown,
+            ManifestJson manifest)
             implements DeclaredObject {
 
         /**
@@ -150,8 +154,16 @@ public sealed interface DeclaredObject {
 
     /** The declaration of a Community, with its members in the form {@code cluster.node}. */
     record OfCommunity(
-            String name, SourceLocation location, List<ValueWithLocation<String>> members)
+            String name,
+            SourceLocation location,
+            List<ValueWithLocation<String>> members,
+            ManifestJson manifest)
             implements DeclaredObject {
+        public OfCommunity withMembers(List<ValueWithLocation<String>> others) {
+            var names = others.stream().map(ValueWithLocation::value).toList();
+            return new OfCommunity(name, location, others, manifest.with(names, "spec", "members"));
+        }
+
         @Override
         public String title() {
             return "Community " + name;
@@ -181,7 +193,8 @@ public sealed interface DeclaredObject {
             String zone,
             String region,
             boolean enforcesPolicies,
-            boolean fromKubernetes)
+            boolean fromKubernetes,
+            ManifestJson manifest)
             implements DeclaredObject {
         @Override
         public String title() {
@@ -236,7 +249,8 @@ public sealed interface DeclaredObject {
             SourceLocation location,
             List<ValueWithLocation<IpAddress>> clusterIps,
             ServiceSpec.TopologyLevel prefers,
-            ExportableProperties exportable)
+            ExportableProperties exportable,
+            ManifestJson manifest)
             implements DeclaredObject {
         @Override
         public String title() {
@@ -276,7 +290,8 @@ public sealed interface DeclaredObject {
             SourceLocation location,
             long createdAt,
             SortedMap<String, String> labels,
-            SortedMap<String, String> annotations)
+            SortedMap<String, String> annotations,
+            ManifestJson manifest)
             implements DeclaredObject {
         @Override
         public String title() {
@@ -301,7 +316,8 @@ public sealed interface DeclaredObject {
             SourceLocation location,
             String service,
             SortedMap<String, Integer> ports,
-            SortedMap<String, SortedSet<ServiceSpec.Pod>> podsByNode)
+            SortedMap<String, SortedSet<ServiceSpec.Pod>> podsByNode,
+            ManifestJson manifest)
             implements DeclaredObject {
         @Override
         public String title() {
@@ -327,7 +343,11 @@ public sealed interface DeclaredObject {
      * The declaration of a Kubernetes ServiceCIDR (KEP-1880), from which cluster IPs are allocated.
      * ServiceCIDRs may overlap each other.
      */
-    record OfServiceCidr(String name, SourceLocation location, List<ValueWithLocation<Cidr>> cidrs)
+    record OfServiceCidr(
+            String name,
+            SourceLocation location,
+            List<ValueWithLocation<Cidr>> cidrs,
+            ManifestJson manifest)
             implements DeclaredObject {
         @Override
         public String title() {
@@ -353,7 +373,8 @@ public sealed interface DeclaredObject {
             SourceLocation location,
             List<ValueWithLocation<Cidr>> cidrs,
             SortedSet<String> exportNamespaces,
-            boolean translateCidrs)
+            boolean translateCidrs,
+            ManifestJson manifest)
             implements DeclaredObject {
         @Override
         public String title() {
@@ -371,7 +392,11 @@ public sealed interface DeclaredObject {
      *
      * @param cidr the pool's range, or null if Calico allocates nothing from the pool
      */
-    record OfPool(String name, SourceLocation location, @Nullable ValueWithLocation<Cidr> cidr)
+    record OfPool(
+            String name,
+            SourceLocation location,
+            @Nullable ValueWithLocation<Cidr> cidr,
+            ManifestJson manifest)
             implements DeclaredObject {
         @Override
         public String title() {
@@ -389,7 +414,12 @@ public sealed interface DeclaredObject {
      *
      * @param node the name of the node, or empty if the block is not assigned to a node
      */
-    record OfBlock(String name, SourceLocation location, String node, ValueWithLocation<Cidr> cidr)
+    record OfBlock(
+            String name,
+            SourceLocation location,
+            String node,
+            ValueWithLocation<Cidr> cidr,
+            ManifestJson manifest)
             implements DeclaredObject {
         @Override
         public String title() {
@@ -407,7 +437,11 @@ public sealed interface DeclaredObject {
      *
      * @param isSubstitute whether this policy replaces an invalid policy that has no valid version
      */
-    record OfPolicy(NetworkPolicy policy, SourceLocation location, boolean isSubstitute)
+    record OfPolicy(
+            NetworkPolicy policy,
+            SourceLocation location,
+            boolean isSubstitute,
+            ManifestJson manifest)
             implements DeclaredObject {
         public IntentKind kind() {
             return policy.namespace().isEmpty() ? IntentKind.CLUSTER_POLICY : IntentKind.POLICY;
@@ -425,7 +459,11 @@ public sealed interface DeclaredObject {
     }
 
     /** The declaration of a Namespace. Its labels include the label with its name. */
-    record OfNamespace(String name, SourceLocation location, SortedMap<String, String> labels)
+    record OfNamespace(
+            String name,
+            SourceLocation location,
+            SortedMap<String, String> labels,
+            ManifestJson manifest)
             implements DeclaredObject {
         public OfNamespace {
             labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
@@ -447,7 +485,8 @@ public sealed interface DeclaredObject {
      *
      * @param node empty if the pod is not scheduled, has finished or uses the host network
      */
-    record OfPod(PodIdentity pod, SourceLocation location, String node) implements DeclaredObject {
+    record OfPod(PodIdentity pod, SourceLocation location, String node, ManifestJson manifest)
+            implements DeclaredObject {
         @Override
         public String title() {
             return "Pod " + pod.id();
@@ -464,6 +503,11 @@ public sealed interface DeclaredObject {
         @Override
         public String title() {
             return "Lab " + name;
+        }
+
+        @Override
+        public ManifestJson manifest() {
+            return ManifestJson.EMPTY;
         }
 
         @Override

@@ -140,8 +140,10 @@ public sealed interface DeclaredObjects {
          * validating Nodes depends on whether Calico is installed.
          */
         private static Stream<DeclaredObject> essential(DeclaredObject declaration) {
-            return declaration instanceof DeclaredObject.OfPool(var name, var location, _)
-                    ? Stream.of(new DeclaredObject.OfPool(name, location, null))
+            return declaration
+                            instanceof
+                            DeclaredObject.OfPool(var name, var location, _, var manifest)
+                    ? Stream.of(new DeclaredObject.OfPool(name, location, null, manifest))
                     : Stream.of(declaration).filter(each -> isEssential(each.key()));
         }
 

@@ -7,7 +7,6 @@ import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.intent.DeclaredObject.OfLab;
 import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.intent.DeclaredObject.OfPolicy;
-import io.selvedge.intent.LastGoodObjects.AcceptedObject;
 import io.selvedge.model.PersistentSortedMap;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -27,7 +26,7 @@ final class EffectiveManifestObjects {
     static final String FABRIC = DeclaredObject.key("Fabric", "");
 
     private final LastGoodObjects last;
-    private final TreeMap<String, AcceptedObject> effective = new TreeMap<>();
+    private final TreeMap<String, DeclaredObject> effective = new TreeMap<>();
     private final SortedSet<ManifestError> errors = new TreeSet<>();
     private final Set<String> rejected = new HashSet<>();
     private int rejectionCount;
@@ -77,20 +76,15 @@ final class EffectiveManifestObjects {
         }
         last.objects()
                 .forEach((key, object) -> {
-                    var files =
-                            object.declaration() instanceof OfCommunity
-                                    ? unreadableFiles
-                                    : unparsedFiles;
-                    if (rejected.contains(key) || files.contains(object.file())) {
+                    var files = object instanceof OfCommunity ? unreadableFiles : unparsedFiles;
+                    if (rejected.contains(key) || files.contains(object.location().file())) {
                         effective.putIfAbsent(key, object);
                     }
                 });
     }
 
     private String cluster(DeclaredObjects.Snapshot declared) {
-        return Stream.concat(
-                        declared.declarations().stream(),
-                        last.objects().values().stream().map(AcceptedObject::declaration))
+        return Stream.concat(declared.declarations().stream(), last.objects().values().stream())
                 .filter(OfFabric.class::isInstance)
                 .map(fabric -> ((OfFabric) fabric).cluster())
                 .findFirst()
@@ -99,17 +93,17 @@ final class EffectiveManifestObjects {
 
     private void add(DeclaredObject declaration) {
         var key = declaration.key();
-        var now = new AcceptedObject(declaration.location().file(), declaration);
-        var before = effective.putIfAbsent(key, now);
+
+        var before = effective.putIfAbsent(key, declaration);
         if (before == null) {
             return;
         }
-        boolean isOld = isUnchanged(declaration) && !isUnchanged(before.declaration());
+        boolean isOld = isUnchanged(declaration) && !isUnchanged(before);
         if (isOld) {
-            effective.put(key, now);
+            effective.put(key, declaration);
         }
-        var extra = isOld ? before.declaration() : declaration;
-        var first = isOld ? declaration : before.declaration();
+        var extra = isOld ? before : declaration;
+        var first = isOld ? declaration : before;
         incomplete = true;
         errors.add(ConflictErrors.declaredTwice(extra, first));
     }
@@ -130,8 +124,7 @@ final class EffectiveManifestObjects {
 
     /** Returns the effective declaration with the given key, or null if there is none. */
     @Nullable DeclaredObject get(String key) {
-        var object = effective.get(key);
-        return object == null ? null : object.declaration();
+        return effective.get(key);
     }
 
     /**
@@ -151,11 +144,7 @@ final class EffectiveManifestObjects {
      * Returns the declarations of one kind that are in effect, which is faster than {@link #all}.
      */
     <T extends DeclaredObject> List<T> inKeyOrder(Class<T> kind) {
-        return effective.values().stream()
-                .map(AcceptedObject::declaration)
-                .filter(kind::isInstance)
-                .map(kind::cast)
-                .toList();
+        return effective.values().stream().filter(kind::isInstance).map(kind::cast).toList();
     }
 
     /**
@@ -248,20 +237,14 @@ final class EffectiveManifestObjects {
             var now = get(rejection.key());
             if (rejection.restriction() instanceof AccessRestriction.InvalidPolicy(var substitute)
                     && (now == null || (now instanceof OfPolicy policy && policy.isSubstitute()))) {
-                effective.put(
-                        rejection.key(),
-                        new AcceptedObject(substitute.location().file(), substitute));
+                effective.put(rejection.key(), substitute);
             }
         }
     }
 
     private void restrict(String key, @Nullable AccessRestriction restriction) {
         if (restriction != null) {
-            effective.computeIfPresent(
-                    key,
-                    (_, object) ->
-                            new AcceptedObject(
-                                    object.file(), restriction.applyTo(object.declaration())));
+            effective.computeIfPresent(key, (_, object) -> restriction.applyTo(object));
         }
     }
 

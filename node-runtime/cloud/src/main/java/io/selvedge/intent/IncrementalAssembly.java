@@ -7,7 +7,6 @@ import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.intent.DeclaredObject.OfService;
 import io.selvedge.intent.DeclaredObject.OfServiceExport;
-import io.selvedge.intent.LastGoodObjects.AcceptedObject;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.InvertedIndex;
 import io.selvedge.model.MemoizingCache;
@@ -37,12 +36,12 @@ final class IncrementalAssembly {
 
     private @Nullable IncrementalTopology topology;
 
-    private final InvertedIndex<String, AcceptedObject> slicesByService =
-            new InvertedIndex<>(slice -> List.of(serviceOf(slice.declaration())));
-    private final InvertedIndex<String, AcceptedObject> slicesByNode =
-            new InvertedIndex<>(slice -> ((OfEndpoints) slice.declaration()).podsByNode().keySet());
-    private final InvertedIndex<String, AcceptedObject> servicesByClaim =
-            new InvertedIndex<>(service -> claims(service.declaration()));
+    private final InvertedIndex<String, DeclaredObject> slicesByService =
+            new InvertedIndex<>(slice -> List.of(serviceOf(slice)));
+    private final InvertedIndex<String, DeclaredObject> slicesByNode =
+            new InvertedIndex<>(slice -> ((OfEndpoints) slice).podsByNode().keySet());
+    private final InvertedIndex<String, DeclaredObject> servicesByClaim =
+            new InvertedIndex<>(IncrementalAssembly::claims);
 
     /** One assembled Service, which is null if the intent omits it, and its warnings. */
     private record OneService(@Nullable ServiceIntent intent, Set<ManifestError> errors) {}
@@ -91,12 +90,7 @@ final class IncrementalAssembly {
             if (declared == null && mayFallBack(key)) {
                 return null;
             }
-            good =
-                    good.withObject(
-                            key,
-                            declared == null
-                                    ? null
-                                    : new AcceptedObject(declared.location().file(), declared));
+            good = good.withObject(key, declared);
         }
         var withTopology =
                 topologyKeys.isEmpty()
@@ -212,7 +206,7 @@ final class IncrementalAssembly {
 
     /** Returns the properties of a Node on which the endpoints on that node depend. */
     private static List<Object> endpointInputs(@Nullable DeclaredObject object) {
-        return object instanceof OfNode(var node, _, _, _, _, _)
+        return object instanceof OfNode(var node, _, _, _, _, _, _)
                 ? List.of(node.zone(), node.publicAddresses(), node.cloudAccess().addresses())
                 : List.of();
     }

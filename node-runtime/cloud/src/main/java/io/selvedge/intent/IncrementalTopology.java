@@ -8,7 +8,6 @@ import io.selvedge.intent.DeclaredObject.OfCommunity;
 import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.intent.DeclaredObject.OfService;
-import io.selvedge.intent.LastGoodObjects.AcceptedObject;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.InvertedIndex;
@@ -46,16 +45,16 @@ final class IncrementalTopology {
 
     private final Set<String> contestedUids = new HashSet<>();
 
-    private final InvertedIndex<Cidr, AcceptedObject> nodesByPodCidr =
-            new InvertedIndex<>(node -> podCidrs(node.declaration()));
-    private final InvertedIndex<String, AcceptedObject> nodesByUid =
-            new InvertedIndex<>(node -> uid(node.declaration()));
-    private final InvertedIndex<IpAddress, AcceptedObject> edgesByAddress =
-            new InvertedIndex<>(node -> edgeAddresses(node.declaration()));
-    private final InvertedIndex<String, AcceptedObject> communitiesByNode =
-            new InvertedIndex<>(community -> memberKeys(community.declaration()));
-    private final InvertedIndex<IpAddress, AcceptedObject> servicesByExternalAddress =
-            new InvertedIndex<>(service -> externalAddresses(service.declaration()));
+    private final InvertedIndex<Cidr, DeclaredObject> nodesByPodCidr =
+            new InvertedIndex<>(node -> podCidrs(node));
+    private final InvertedIndex<String, DeclaredObject> nodesByUid =
+            new InvertedIndex<>(node -> uid(node));
+    private final InvertedIndex<IpAddress, DeclaredObject> edgesByAddress =
+            new InvertedIndex<>(node -> edgeAddresses(node));
+    private final InvertedIndex<String, DeclaredObject> communitiesByNode =
+            new InvertedIndex<>(community -> memberKeys(community));
+    private final InvertedIndex<IpAddress, DeclaredObject> servicesByExternalAddress =
+            new InvertedIndex<>(service -> externalAddresses(service));
 
     /** Continues from the declared and the accepted objects of a stable assembly. */
     IncrementalTopology(
@@ -170,7 +169,7 @@ final class IncrementalTopology {
     private boolean hasConflict(
             @Nullable DeclaredObject before,
             @Nullable DeclaredObject now,
-            PersistentSortedMap<String, AcceptedObject> nodes) {
+            PersistentSortedMap<String, DeclaredObject> nodes) {
         for (var uid : uid(now)) {
             if (!uid(before).contains(uid) && nodesByUid.keys(nodes, uid).size() > 1) {
                 return true;
@@ -253,7 +252,7 @@ final class IncrementalTopology {
     }
 
     private static LastGoodObjects subset(LastGoodObjects all, Set<String> keys) {
-        var objects = new TreeMap<String, AcceptedObject>();
+        var objects = new TreeMap<String, DeclaredObject>();
         keys.forEach(key -> objects.compute(key, (_, _) -> all.objects().get(key)));
         return new LastGoodObjects(objects, all.hosts());
     }

@@ -43,6 +43,12 @@ public final class IntentAssembler {
     /** The label that marks a Kubernetes Node as a connector. */
     public static final String CONNECTOR_LABEL = "node-role.kubernetes.io/connector";
 
+    /**
+     * The label of an edge that relays traffic within its Communities when no connector is
+     * available.
+     */
+    public static final String RELAY_LABEL = "node-role.kubernetes.io/selvedge-relay";
+
     /** The member name that FabEdge uses in a Community to refer to all connectors of a cluster. */
     public static final String ANY_CONNECTOR = "connector";
 
@@ -126,10 +132,7 @@ public final class IntentAssembler {
      */
     static IntentResult.@Nullable Loaded assembleSubset(
             String source, LastGoodObjects subset, LastGoodObjects last) {
-        var declarations =
-                subset.objects().values().stream()
-                        .map(LastGoodObjects.AcceptedObject::declaration)
-                        .toList();
+        var declarations = subset.objects().values().stream().toList();
         var read = new DeclaredObjects.Snapshot(declarations, List.of());
         return assembleWithoutPolicies(source, read, last, new Cache()).result()
                                 instanceof IntentResult.Loaded loaded

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param hosts the resolved addresses of each DNS host name
  */
 public record LastGoodObjects(
-        SortedMap<String, AcceptedObject> objects, SortedMap<String, List<IpAddress>> hosts) {
+        SortedMap<String, DeclaredObject> objects, SortedMap<String, List<IpAddress>> hosts) {
     public static final LastGoodObjects EMPTY =
             new LastGoodObjects(new TreeMap<>(), new TreeMap<>());
 
@@ -25,13 +25,6 @@ public record LastGoodObjects(
         objects = PersistentSortedMap.copyOf(objects);
         hosts = PersistentSortedMap.copyOf(hosts);
     }
-
-    /**
-     * An accepted manifest object and the file that declared it.
-     *
-     * @param file the file in which the source declared the object
-     */
-    public record AcceptedObject(String file, DeclaredObject declaration) {}
 
     /** Returns a copy with the same objects and the given addresses of DNS host names. */
     public LastGoodObjects with(SortedMap<String, List<IpAddress>> addresses) {
@@ -43,7 +36,7 @@ public record LastGoodObjects(
      * other objects.
      */
     public LastGoodObjects part(boolean forPolicies) {
-        var part = new TreeMap<String, AcceptedObject>();
+        var part = new TreeMap<String, DeclaredObject>();
         for (var kind : IntentKind.values()) {
             if (kind.isForPolicies() == forPolicies) {
                 part.putAll(ofKind(kind));
@@ -53,7 +46,7 @@ public record LastGoodObjects(
     }
 
     /** Returns a copy with one object set, or removed if it is null. */
-    LastGoodObjects withObject(String key, @Nullable AcceptedObject object) {
+    LastGoodObjects withObject(String key, @Nullable DeclaredObject object) {
         return new LastGoodObjects(index().with(key, object), hosts);
     }
 
@@ -66,24 +59,20 @@ public record LastGoodObjects(
 
     /** Returns the declarations of some kinds, without visiting the others. */
     public List<DeclaredObject> ofKinds(List<IntentKind> kinds) {
-        return kinds.stream()
-                .flatMap(kind -> ofKind(kind).values().stream())
-                .map(AcceptedObject::declaration)
-                .toList();
+        return kinds.stream().flatMap(kind -> ofKind(kind).values().stream()).toList();
     }
 
     /** Returns the objects of one kind by their keys, in logarithmic time. */
-    public PersistentSortedMap<String, AcceptedObject> ofKind(IntentKind kind) {
+    public PersistentSortedMap<String, DeclaredObject> ofKind(IntentKind kind) {
         return PersistentSortedMap.withPrefix(index(), kind.keyPrefix());
     }
 
     /** Returns the declaration with the given key, or null if there is none. */
     @Nullable DeclaredObject get(String key) {
-        var object = objects.get(key);
-        return object == null ? null : object.declaration();
+        return objects.get(key);
     }
 
-    private PersistentSortedMap<String, AcceptedObject> index() {
+    private PersistentSortedMap<String, DeclaredObject> index() {
         return PersistentSortedMap.copyOf(objects);
     }
 
@@ -94,7 +83,6 @@ public record LastGoodObjects(
     public boolean containsSame(DeclaredObject declaration) {
         var before = objects.get(declaration.key());
         return before != null
-                && (before.declaration().equals(declaration)
-                        || before.declaration().content().equals(declaration.content()));
+                && (before.equals(declaration) || before.content().equals(declaration.content()));
     }
 }

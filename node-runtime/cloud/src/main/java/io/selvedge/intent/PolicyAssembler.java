@@ -70,15 +70,14 @@ final class PolicyAssembler {
             return new IntentResult.Rejected(List.copyOf(errors));
         }
         var fabric = Objects.requireNonNull(good.objects().get(EffectiveManifestObjects.FABRIC));
-        boolean isKubernetes =
-                fabric.declaration() instanceof OfFabric declared && declared.fromKubernetes();
-        if (!isKubernetes && lacksFabric(read, fabric.file())) {
-            retainDeleted(objects, last, fabric.file());
+        boolean isKubernetes = fabric instanceof OfFabric declared && declared.fromKubernetes();
+        if (!isKubernetes && lacksFabric(read, fabric.location().file())) {
+            retainDeleted(objects, last, fabric.location().file());
         }
         objects.substituteInvalidPolicies(read);
         var assembler = new PolicyAssembler(objects, cache);
         var policies =
-                fabric.declaration() instanceof OfFabric settings && settings.enforcesPolicies()
+                fabric instanceof OfFabric settings && settings.enforcesPolicies()
                         ? assembler.enabled(read, intent, isKubernetes)
                         : assembler.disabled();
         errors.addAll(objects.errors());

@@ -8,10 +8,9 @@ import java.util.Set;
 
 /** Finds the Nodes whose Ready condition is Unknown among changing objects. Not thread-safe. */
 public final class UnknownNodeIndex {
-    private final InvertedIndex<String, LastGoodObjects.AcceptedObject> names =
+    private final InvertedIndex<String, DeclaredObject> names =
             new InvertedIndex<>(object ->
-                    object.declaration() instanceof DeclaredObject.OfNode node
-                                    && node.readinessUnknown()
+                    object instanceof DeclaredObject.OfNode node && node.readinessUnknown()
                             ? List.of(node.node().name())
                             : List.of());
 

@@ -8,6 +8,7 @@ import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.ManifestJson;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.kubernetes.BulkDeletionLimit;
 import io.selvedge.intent.kubernetes.CachedObject;
@@ -73,9 +74,7 @@ final class SimApiServer {
     private IntentCache newCache() {
         return new IntentCache(
                 KINDS,
-                lastGood.objects().values().stream()
-                        .map(LastGoodObjects.AcceptedObject::declaration)
-                        .toList(),
+                lastGood.objects().values().stream().toList(),
                 storedVersion,
                 BulkDeletionLimit::none);
     }
@@ -152,7 +151,9 @@ final class SimApiServer {
         var all = new TreeMap<>(topology);
         desired.policies()
                 .forEach((id, policy) -> {
-                    var declared = new DeclaredObject.OfPolicy(policy, location(id), false);
+                    var declared =
+                            new DeclaredObject.OfPolicy(
+                                    policy, location(id), false, ManifestJson.EMPTY);
                     all.put(new Key(declared.kind(), id), single(declared));
                 });
         desired.namespaces()
@@ -161,12 +162,20 @@ final class SimApiServer {
                                 new Key(IntentKind.NAMESPACE, name),
                                 single(
                                         new DeclaredObject.OfNamespace(
-                                                name, location(name), labels))));
+                                                name,
+                                                location(name),
+                                                labels,
+                                                ManifestJson.EMPTY))));
         for (var node : desired.podsByNode().entrySet()) {
             for (var pod : node.getValue().values()) {
                 all.put(
                         new Key(IntentKind.POD, pod.id()),
-                        single(new DeclaredObject.OfPod(pod, location(pod.id()), node.getKey())));
+                        single(
+                                new DeclaredObject.OfPod(
+                                        pod,
+                                        location(pod.id()),
+                                        node.getKey(),
+                                        ManifestJson.EMPTY)));
             }
         }
         return all;

@@ -34,12 +34,8 @@ public record ClusterSetProblem(String key, String member, String problem, Strin
     /** Returns the problem as a warning at the location of its object. */
     public ManifestError at(LastGoodObjects accepted) {
         var object = accepted.objects().get(key);
-        var location =
-                object == null
-                        ? new SourceLocation(key, 0, 0, "")
-                        : object.declaration().location();
-        if (object != null
-                && object.declaration() instanceof DeclaredObject.OfCommunity community) {
+        var location = object == null ? new SourceLocation(key, 0, 0, "") : object.location();
+        if (object != null && object instanceof DeclaredObject.OfCommunity community) {
             location =
                     community.members().stream()
                             .filter(each -> each.value().equals(member))

@@ -301,8 +301,10 @@ final class ApiSession implements AutoCloseable {
         if (kind == IntentKind.POD) {
             // A pod's UID distinguishes it from an earlier pod with the same name.
             metadata.put("uid", Objects.requireNonNullElse(object.getMetadata().getUid(), ""));
-            var mirror = annotations.getOrDefault(PodManifest.MIRROR_ANNOTATION, "");
-            metadata.put("annotations", Map.of(PodManifest.MIRROR_ANNOTATION, mirror));
+            var mirror = annotations.get(PodManifest.MIRROR_ANNOTATION);
+            if (mirror != null) {
+                metadata.put("annotations", Map.of(PodManifest.MIRROR_ANNOTATION, mirror));
+            }
             manifest.putAll(PodManifest.usedFields(object.getAdditionalProperties()));
         }
         manifest.put("apiVersion", kind.apiVersion());

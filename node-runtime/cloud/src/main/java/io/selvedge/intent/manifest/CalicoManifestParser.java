@@ -9,7 +9,7 @@ import io.selvedge.intent.DeclaredObject;
  */
 final class CalicoManifestParser {
     /** The prefix of the {@code affinity} value of an IPAMBlock that is assigned to a node. */
-    static final String HOST_PREFIX = "host:";
+    private static final String HOST_PREFIX = "host:";
 
     private CalicoManifestParser() {}
 
@@ -21,7 +21,8 @@ final class CalicoManifestParser {
                 ManifestValueParser.name(name),
                 name.location(),
                 node.startsWith(HOST_PREFIX) ? node.substring(HOST_PREFIX.length()) : "",
-                ManifestValueParser.cidr(spec.get("cidr", "cidr: 10.244.0.0/26")));
+                ManifestValueParser.cidr(spec.get("cidr", "cidr: 10.244.0.0/26")),
+                document.usedManifest());
     }
 
     static DeclaredObject pool(YamlField document) throws ManifestException {
@@ -32,7 +33,8 @@ final class CalicoManifestParser {
                 name.location(),
                 spec.flag("disabled", false)
                         ? null
-                        : ManifestValueParser.cidr(spec.get("cidr", "cidr: 10.244.0.0/16")));
+                        : ManifestValueParser.cidr(spec.get("cidr", "cidr: 10.244.0.0/16")),
+                document.usedManifest());
     }
 
     private static YamlField name(YamlField document) throws ManifestException {

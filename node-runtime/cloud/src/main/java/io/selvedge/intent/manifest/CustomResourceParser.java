@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -27,11 +26,6 @@ import org.jspecify.annotations.Nullable;
  * is strict, because an unknown field is usually a mistake by the author.
  */
 final class CustomResourceParser {
-    /**
-     * The Fabric annotation that disables network policies before a rollback. Earlier releases
-     * ignore it, whereas they reject a Fabric that has {@code spec.networkPolicy}.
-     */
-    static final String POLICY_ANNOTATION = "selvedge.io/network-policy";
 
     private static final Set<String> DOCUMENT_FIELDS =
             Set.of("apiVersion", "kind", "metadata", "spec", "status");
@@ -78,7 +72,7 @@ final class CustomResourceParser {
             members.add(new ValueWithLocation<>(text, member.location()));
         }
         return new DeclaredObject.OfCommunity(
-                ManifestValueParser.name(name), name.location(), members);
+                ManifestValueParser.name(name), name.location(), members, document.usedManifest());
     }
 
     /**
@@ -145,7 +139,8 @@ final class CustomResourceParser {
                 name.location(),
                 podCidrs,
                 namespaces,
-                spec != null && spec.flag("translateCIDRs", false));
+                spec != null && spec.flag("translateCIDRs", false),
+                document.usedManifest());
     }
 
     /** Returns the CIDRs that are not contained in another CIDR of the list. */
@@ -184,7 +179,7 @@ final class CustomResourceParser {
                                         "connectorTCPPort",
                                         "connectorWorkers",
                                         "connectors"));
-        var workloads = spec.find("workloads");
+        var workloads = spec.unrecorded().find("workloads");
         if (workloads != null && !fromKubernetes) {
             onIgnored.accept(
                     workloads
@@ -220,6 +215,7 @@ final class CustomResourceParser {
             pools.add(podPool(item));
         }
         var remoteCidrs = RemoteRangeParser.remoteCidrs(spec.find("remoteCIDRs"));
+        var policies = spec.find("networkPolicy");
         return new DeclaredObject.OfFabric(
                 ManifestValueParser.clusterName(name),
                 name.location(),
@@ -236,23 +232,9 @@ final class CustomResourceParser {
                 FabricDnsManifest.parse(spec.find("dns")),
                 topology(spec.find("zone")),
                 topology(spec.find("region")),
-                enforcesPolicies(document, spec),
-                fromKubernetes);
-    }
-
-    /** Returns the switch for network policies, whose default the annotation can change. */
-    private static boolean enforcesPolicies(YamlField document, YamlField spec)
-            throws ManifestException {
-        var annotations = document.get("metadata", "metadata: { name: ... }").find("annotations");
-        var annotation = annotations == null ? null : annotations.find(POLICY_ANNOTATION);
-        boolean byDefault =
-                annotation == null
-                        || ManifestValueParser.choice(
-                                annotation, Map.of(true, "enabled", false, "disabled"));
-        var field = spec.find("networkPolicy");
-        return field == null
-                ? byDefault
-                : field.allowOnly(Set.of("enabled")).flag("enabled", byDefault);
+                policies == null || policies.allowOnly(Set.of("enabled")).flag("enabled", true),
+                fromKubernetes,
+                document.usedManifest());
     }
 
     private static String topology(@Nullable YamlField field) throws ManifestException {

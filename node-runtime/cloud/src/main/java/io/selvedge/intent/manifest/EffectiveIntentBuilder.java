@@ -10,7 +10,6 @@ import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.LastGoodObjects;
-import io.selvedge.intent.LastGoodObjects.AcceptedObject;
 import io.selvedge.model.InvertedIndex;
 import io.selvedge.model.PolicyIntent;
 import java.io.IOException;
@@ -46,16 +45,13 @@ public final class EffectiveIntentBuilder {
 
     private final LastGoodFile file;
     private final HostResolver resolver;
-    private final ManifestTextCache texts = new ManifestTextCache();
+    private final IntentHash hash = new IntentHash();
     private final IntentAssembler.Cache memory = new IntentAssembler.Cache();
     private final InvertedIndex<String, DeclaredObject> declaredHosts =
             new InvertedIndex<>(node -> node.hosts().toList());
-    private final InvertedIndex<String, AcceptedObject> acceptedHosts =
-            new InvertedIndex<>(node -> node.declaration().hosts().toList());
+    private final InvertedIndex<String, DeclaredObject> acceptedHosts =
+            new InvertedIndex<>(node -> node.hosts().toList());
     private volatile LastGoodObjects lastGood;
-
-    /** Whether this builder has written {@link #lastGood}, and no write has failed since. */
-    private boolean isWritten;
 
     /** The error in the stored policies, until it is recorded in the damage marker. */
     private @Nullable String unrecordedDamage;
@@ -124,12 +120,12 @@ public final class EffectiveIntentBuilder {
 
     /** Returns the {@link IntentHash} of the given accepted objects. */
     public String id(LastGoodObjects good) {
-        return IntentHash.of(good, texts);
+        return hash.update(good);
     }
 
     /** Returns the objects that are accepted and stored. Any thread may call this method. */
     public List<DeclaredObject> accepted() {
-        return lastGood.objects().values().stream().map(AcceptedObject::declaration).toList();
+        return lastGood.objects().values().stream().toList();
     }
 
     /** Returns the {@link #accepted} objects of some kinds, without visiting the others. */
@@ -174,10 +170,7 @@ public final class EffectiveIntentBuilder {
                 AtomicFile.writeSecret(file.damageMarker(), unrecordedDamage + "\n");
                 unrecordedDamage = null;
             }
-            var stored = isWritten ? lastGood : null;
-            isWritten = false;
-            file.write(stored, good, texts);
-            isWritten = true;
+            file.write(good);
             // Assign even if equal: the new value shares objects with the declarations, so the old
             // one can be garbage-collected.
             lastGood = good;

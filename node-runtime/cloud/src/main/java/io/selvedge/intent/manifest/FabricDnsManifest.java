@@ -6,12 +6,11 @@ import io.selvedge.model.FabricDns;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Parses and writes the field {@code spec.dns} of a Fabric. */
+/** Parses the field {@code spec.dns} of a Fabric. */
 final class FabricDnsManifest {
     private static final String STUB_DOMAINS = "stubDomains";
     private static final String UPSTREAM_SERVERS = "upstreamServers";
@@ -49,16 +48,6 @@ final class FabricDnsManifest {
             forwards.put(FabricDns.ROOT_ZONE, servers(upstreams));
         }
         return new FabricDns(forwards, !dns.flag(REDIRECT, true));
-    }
-
-    static Map<String, Object> write(FabricDns dns) {
-        var stubDomains = new TreeMap<>(dns.forwards());
-        stubDomains.remove(FabricDns.ROOT_ZONE);
-        var fields = new TreeMap<String, Object>();
-        fields.put(STUB_DOMAINS, stubDomains);
-        fields.put(UPSTREAM_SERVERS, dns.forwards().getOrDefault(FabricDns.ROOT_ZONE, List.of()));
-        fields.put(REDIRECT, !dns.kubeDnsNotRedirected());
-        return fields;
     }
 
     private static String zone(String name, YamlField field) throws ManifestException {

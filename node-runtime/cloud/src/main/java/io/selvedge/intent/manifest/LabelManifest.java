@@ -6,11 +6,9 @@ import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.LabelSelector;
 import io.selvedge.model.LabelSelector.Operator;
 import io.selvedge.model.LabelSelector.Requirement;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -18,7 +16,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Parses and writes Kubernetes labels and label selectors. */
+/** Parses Kubernetes labels and label selectors. */
 final class LabelManifest {
     private static final Pattern KEY =
             Pattern.compile(
@@ -95,28 +93,5 @@ final class LabelManifest {
         }
         return new Requirement(
                 key(new ValueWithLocation<>(key.text(), key.location())), operator, values);
-    }
-
-    static Map<String, Object> write(LabelSelector selector) {
-        var labels = new TreeMap<String, String>();
-        var expressions = new ArrayList<Object>();
-        for (var each : selector.requirements()) {
-            if (each.operator() == Operator.IN
-                    && each.values().size() == 1
-                    && !labels.containsKey(each.key())) {
-                labels.put(each.key(), each.values().first());
-            } else {
-                expressions.add(
-                        ManifestWriter.fields(
-                                "key", each.key(),
-                                "operator", Objects.requireNonNull(OPERATORS.get(each.operator())),
-                                "values", List.copyOf(each.values())));
-            }
-        }
-        var fields = ManifestWriter.fields("matchExpressions", expressions);
-        if (!labels.isEmpty()) {
-            fields.put("matchLabels", labels);
-        }
-        return fields;
     }
 }

@@ -13,16 +13,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One object in a manifest file, not yet validated. It is either a whole document or an item of a
  * list as printed by {@code kubectl get}.
- *
- * @param listItemType the type that an item inherits from a typed list such as {@code NodeList};
- *     null for other objects
  */
-public record ManifestObject(YamlField fields, @Nullable Type listItemType) {
+public record ManifestObject(YamlField fields) {
     private static final String LIST = "List";
 
     /** The supported kinds and the {@code apiVersion} of each. */
@@ -34,9 +30,6 @@ public record ManifestObject(YamlField fields, @Nullable Type listItemType) {
     }
 
     private static final String DEFAULT_NAMESPACE = "default";
-
-    /** The {@code apiVersion} and {@code kind} fields of an object. */
-    record Type(YamlField apiVersion, YamlField kind) {}
 
     /** Reads the objects of a manifest file. */
     public static List<ManifestObject> of(Path file) throws IOException, ManifestException {
@@ -54,37 +47,34 @@ public record ManifestObject(YamlField fields, @Nullable Type listItemType) {
     static List<ManifestObject> of(YamlField document) throws ManifestException {
         var kind = document.find("kind");
         if (kind == null || !kind.isText() || !kind.text().endsWith(LIST)) {
-            return List.of(new ManifestObject(document, null));
+            return List.of(new ManifestObject(document));
         }
         var itemKind = kind.text().substring(0, kind.text().length() - LIST.length());
-        var type =
-                itemKind.isEmpty()
-                        ? null
-                        : new Type(
-                                document.get("apiVersion", "apiVersion: v1"),
-                                kind.withText(itemKind));
+
         var items = new ArrayList<ManifestObject>();
         for (var item : document.get("items", "items: []").items()) {
-            items.add(new ManifestObject(item, type));
+            // The items of a typed list, such as a NodeList, need not repeat their type.
+            boolean inherits = !itemKind.isEmpty() && new ManifestObject(item).kind().isEmpty();
+            items.add(
+                    new ManifestObject(
+                            inherits
+                                    ? item.with(
+                                                    "apiVersion",
+                                                    document.get("apiVersion", "apiVersion: v1"))
+                                            .with("kind", kind.withText(itemKind))
+                                    : item));
         }
         return items;
     }
 
-    Type type() throws ManifestException {
-        return listItemType != null && fields.find("kind") == null
-                ? listItemType
-                : new Type(
-                        fields.get("apiVersion", "apiVersion: selvedge.io/v1alpha1"),
-                        fields.get("kind", "kind: Node"));
+    YamlField apiVersion() throws ManifestException {
+        return fields.get("apiVersion", "apiVersion: selvedge.io/v1alpha1");
     }
 
     /** Returns the object's kind, or an empty string if it is missing or invalid. */
     public String kind() {
         try {
-            var own = fields.find("kind");
-            return own != null
-                    ? own.text()
-                    : listItemType == null ? "" : listItemType.kind().text();
+            return fields.text("kind");
         } catch (ManifestException _) {
             return "";
         }

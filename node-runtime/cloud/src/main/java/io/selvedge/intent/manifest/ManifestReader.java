@@ -124,7 +124,7 @@ public final class ManifestReader {
     private static boolean isOfOtherGroup(ManifestObject object, IntentKind kind) {
         var group = kind.apiVersion().substring(0, kind.apiVersion().indexOf('/'));
         try {
-            return !object.type().apiVersion().text().startsWith(group);
+            return !object.apiVersion().text().startsWith(group);
         } catch (ManifestException _) {
             return false;
         }
@@ -140,12 +140,13 @@ public final class ManifestReader {
             ManifestObject object, boolean fromKubernetes, Consumer<ManifestError> onIgnored)
             throws ManifestException {
         var fields = object.fields();
-        var type = object.type();
-        return switch (type.apiVersion().text() + " " + type.kind().text()) {
+        var apiVersion = object.apiVersion();
+        var kind = fields.get("kind", "kind: Node");
+        return switch (apiVersion.text() + " " + kind.text()) {
             case "v1 Node" -> NodeManifestParser.read(fields, onIgnored);
             case "v1 Service" -> ServiceManifestParser.service(fields, onIgnored);
             case "discovery.k8s.io/v1 EndpointSlice" -> {
-                UnsupportedServiceFields.checkEndpointSlice(fields, onIgnored);
+                UnsupportedServiceFields.checkEndpointSlice(fields.unrecorded(), onIgnored);
                 yield ServiceManifestParser.endpoints(fields);
             }
             case ServiceExportManifest.API_VERSION + " ServiceExport",
@@ -166,7 +167,7 @@ public final class ManifestReader {
             case "selvedge.io/v1alpha1 Lab" -> CustomResourceParser.lab(fields);
             case "crd.projectcalico.org/v1 IPAMBlock" -> CalicoManifestParser.block(fields);
             case "crd.projectcalico.org/v1 IPPool" -> CalicoManifestParser.pool(fields);
-            default -> throw unknown(type.apiVersion(), type.kind());
+            default -> throw unknown(apiVersion, kind);
         };
     }
 

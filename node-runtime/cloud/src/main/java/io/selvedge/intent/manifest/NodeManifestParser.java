@@ -47,12 +47,6 @@ public final class NodeManifestParser {
     public static final String AS_AGENT = "agent";
 
     /**
-     * The label of an edge that relays traffic within its Communities when no connector is
-     * available.
-     */
-    static final String RELAY = ROLE_PREFIX + "selvedge-relay";
-
-    /**
      * The label that allows a cloud agent to join with a Kubernetes token. An unlabeled Node cannot
      * be assumed to be in the cloud, because an edge also has no labels when its kubelet first
      * registers.
@@ -62,10 +56,10 @@ public final class NodeManifestParser {
     /** The label of an edge that FabEdge still manages. Such an edge gets no Selvedge pod. */
     public static final String MIGRATION = "selvedge.io/migration";
 
-    static final String VXLAN = "projectcalico.org/IPv4VXLANTunnelAddr";
-    static final String VXLAN_V6 = "projectcalico.org/IPv6VXLANTunnelAddr";
+    private static final String VXLAN = "projectcalico.org/IPv4VXLANTunnelAddr";
+    private static final String VXLAN_V6 = "projectcalico.org/IPv6VXLANTunnelAddr";
     private static final String IPIP = "projectcalico.org/IPv4IPIPTunnelAddr";
-    static final String INTERNAL = "InternalIP";
+    private static final String INTERNAL = "InternalIP";
     static final String SITE = "selvedge.io/site";
     static final String ZONE = "topology.kubernetes.io/zone";
     static final String REGION = "topology.kubernetes.io/region";
@@ -79,9 +73,9 @@ public final class NodeManifestParser {
         var metadata = document.get("metadata", "metadata: { name: edge1 }");
         var nameField = metadata.get("name", "name: edge1");
         String name = ManifestValueParser.name(nameField);
-        var labels = metadata.texts("labels");
-        var annotations = metadata.texts("annotations");
-        var subnets = annotations.get(SUBNETS);
+        var labels = metadata.stringMap("labels");
+        var annotations = metadata.stringMap("annotations");
+        var subnets = annotations.find(SUBNETS);
         var podCidrs =
                 subnets == null
                         ? podCidrs(document.find("spec"))
@@ -99,18 +93,18 @@ public final class NodeManifestParser {
                         publicAddresses.addresses(),
                         new TreeSet<>(),
                         new CloudToEdgePolicy(
-                                isDenied(labels.get(CloudToEdgePolicy.LABEL)),
+                                isDenied(labels.find(CloudToEdgePolicy.LABEL)),
                                 new TreeSet<>(internalAddresses(document.find("status")))),
                         publicAddresses.port());
         var tunnels =
                 Stream.of(VXLAN, IPIP, VXLAN_V6)
-                        .flatMap(key -> Stream.ofNullable(annotations.get(key)))
+                        .flatMap(key -> Stream.ofNullable(annotations.find(key)))
                         .map(ValueWithLocation::value)
                         .toList();
         boolean annotated = subnets != null && !podCidrs.isEmpty();
         var marks =
                 new DeclaredObject.CniMetadata(
-                        labels.containsKey(AUTHORITY),
+                        labels.find(AUTHORITY) != null,
                         annotated,
                         annotated
                                 ? List.copyOf(
@@ -123,7 +117,8 @@ public final class NodeManifestParser {
                 podCidrs,
                 publicAddresses.hosts(),
                 marks,
-                isReadinessUnknown(document.find("status")));
+                isReadinessUnknown(document.find("status")),
+                document.usedManifest());
     }
 
     private static boolean isReadinessUnknown(@Nullable YamlField status) throws ManifestException {
@@ -148,7 +143,7 @@ public final class NodeManifestParser {
             var cloud = fields.get(CloudToEdgePolicy.LABEL);
             return new AccessRestriction.NodeLabels(
                     cloud != null && !(cloud.isText() && cloud.text().equals("true")),
-                    fields.containsKey(RELAY),
+                    fields.containsKey(IntentAssembler.RELAY_LABEL),
                     isReadinessUnknown(document.find("status")));
         } catch (ManifestException _) {
             return new AccessRestriction.NodeLabels(true, false, false);
@@ -167,10 +162,8 @@ public final class NodeManifestParser {
             throws ManifestException {
         var texts = new ArrayList<String>();
         for (var item : status == null ? List.<YamlField>of() : status.items("addresses")) {
-            var type = item.find("type");
-            var address = item.find("address");
-            if (type != null && address != null && type.text().equals(INTERNAL)) {
-                texts.add(address.text());
+            if (item.text("type").equals(INTERNAL)) {
+                texts.add(item.text("address"));
             }
         }
         return firstOfEachFamily(texts);
@@ -198,17 +191,16 @@ public final class NodeManifestParser {
                         new ValueWithLocation<>(uid.text(), uid.location()));
     }
 
-    private static SortedSet<Role> roles(Map<String, ValueWithLocation<String>> labels)
-            throws ManifestException {
-        boolean edge = labels.containsKey(EDGE);
-        var connector = labels.get(IntentAssembler.CONNECTOR_LABEL);
+    private static SortedSet<Role> roles(YamlField.StringMap labels) throws ManifestException {
+        boolean edge = labels.find(EDGE) != null;
+        var connector = labels.find(IntentAssembler.CONNECTOR_LABEL);
         if (!edge && connector == null) {
-            rejectMisspelledRole(labels);
+            rejectMisspelledRole(labels.all());
         }
         var roles = new TreeSet<Role>();
         boolean agent = connector != null && connector.value().equals(AS_AGENT);
         roles.add(edge ? Role.EDGE : agent ? Role.AGENT : Role.CLOUD);
-        if (edge && labels.containsKey(RELAY)) {
+        if (edge && labels.find(IntentAssembler.RELAY_LABEL) != null) {
             roles.add(Role.RELAY);
         }
         if (connector != null) {
@@ -276,15 +268,14 @@ public final class NodeManifestParser {
     }
 
     private static PublicAddresses publicAddresses(
-            Map<String, ValueWithLocation<String>> annotations, Consumer<ManifestError> onIgnored)
+            YamlField.StringMap annotations, Consumer<ManifestError> onIgnored)
             throws ManifestException {
-        var annotation = annotations.get(PUBLIC_ADDRESSES);
+        var annotation = annotations.find(PUBLIC_ADDRESSES);
         return PublicAddresses.of(annotation == null ? List.of() : List.of(annotation), onIgnored);
     }
 
-    private static String label(Map<String, ValueWithLocation<String>> labels, String key)
-            throws ManifestException {
-        var label = labels.get(key);
+    private static String label(YamlField.StringMap labels, String key) throws ManifestException {
+        var label = labels.find(key);
         return label == null ? "" : ManifestValueParser.labelValue(label);
     }
 }

@@ -18,8 +18,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses and writes the fields of Pods and Namespaces that network policies evaluate. All other
- * fields are ignored.
+ * Parses the fields of Pods and Namespaces that network policies evaluate. All other fields are
+ * ignored.
  */
 public final class PodManifest {
     /** The annotation of a static pod that contains the UID by which its node identifies it. */
@@ -35,11 +35,13 @@ public final class PodManifest {
         var field = metadata.get("name", "name: shop");
         var name = ManifestValueParser.dnsLabel(field, "namespace");
         var labels = LabelManifest.labels(metadata, "labels");
+        var manifest = document.usedManifest();
         if (!PolicySizeLimit.canStore(labels, List.of())) {
             labels = new TreeMap<>(Map.of(PodIdentity.OVERSIZED_LABEL, ""));
+            manifest = manifest.with(labels, "metadata", "labels");
         }
         labels.put(PodSelector.NAMESPACE_NAME_LABEL, name);
-        return new OfNamespace(name, field.location(), labels);
+        return new OfNamespace(name, field.location(), labels, manifest);
     }
 
     static OfPod pod(YamlField document) throws ManifestException {
@@ -47,10 +49,15 @@ public final class PodManifest {
         var name = metadata.get("name", "name: till");
         var spec = document.get("spec", "spec: { nodeName: edge1 }");
         var status = document.find("status");
-        var node = spec.find("nodeName");
+        // A pod that only changes its phase must yield an equal declaration.
         boolean isIgnored =
-                spec.flag("hostNetwork", false)
-                        || (status != null && FINISHED_PHASES.contains(status.text("phase")));
+                spec.unrecorded().flag("hostNetwork", false)
+                        || (status != null
+                                && FINISHED_PHASES.contains(status.unrecorded().text("phase")));
+        var node =
+                isIgnored || spec.text("nodeName").isEmpty()
+                        ? ""
+                        : ManifestValueParser.name(spec.get("nodeName", "")).intern();
         var pod =
                 new PodIdentity(
                         ManifestObject.namespace(metadata).intern(),
@@ -59,12 +66,14 @@ public final class PodManifest {
                         LabelManifest.labels(metadata, "labels"),
                         ports(spec),
                         status == null ? List.of() : addresses(status));
-        return new OfPod(
-                PolicySizeLimit.canStore(pod.labels(), pod.ports()) ? pod : pod.asOversized(),
-                name.location(),
-                isIgnored || node == null || node.text().isEmpty()
-                        ? ""
-                        : ManifestValueParser.name(node).intern());
+        var manifest = document.usedManifest();
+        if (!PolicySizeLimit.canStore(pod.labels(), pod.ports())) {
+            pod = pod.asOversized();
+            manifest =
+                    manifest.with(pod.labels(), "metadata", "labels")
+                            .with(Map.of("nodeName", node), "spec");
+        }
+        return new OfPod(pod, name.location(), node, manifest);
     }
 
     private static String uid(YamlField metadata) throws ManifestException {
@@ -149,44 +158,5 @@ public final class PodManifest {
             }
         }
         return used;
-    }
-
-    static Map<String, Object> write(OfNamespace namespace) {
-        return ManifestWriter.object(
-                "v1",
-                "Namespace",
-                ManifestWriter.fields("name", namespace.name(), "labels", namespace.labels()),
-                Map.of());
-    }
-
-    static Map<String, Object> write(OfPod declared) {
-        var pod = declared.pod();
-        var ports = new ArrayList<Object>();
-        for (var port : pod.ports()) {
-            ports.add(
-                    ManifestWriter.fields(
-                            "name", port.name(),
-                            "protocol", port.protocol().name(),
-                            "containerPort", port.port()));
-        }
-        var object =
-                ManifestWriter.object(
-                        "v1",
-                        "Pod",
-                        ManifestWriter.fields(
-                                "namespace", pod.namespace(),
-                                "name", pod.name(),
-                                "uid", pod.uid(),
-                                "labels", pod.labels()),
-                        ManifestWriter.fields(
-                                "nodeName",
-                                declared.node(),
-                                "containers",
-                                ports.isEmpty() ? List.of() : List.of(Map.of("ports", ports))));
-        if (!pod.addresses().isEmpty()) {
-            var addresses = pod.addresses().stream().map(each -> Map.of("ip", each.toString()));
-            object.put("status", Map.of("podIPs", addresses.toList()));
-        }
-        return object;
     }
 }

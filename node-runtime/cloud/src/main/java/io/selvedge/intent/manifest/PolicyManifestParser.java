@@ -3,6 +3,7 @@
 package io.selvedge.intent.manifest;
 
 import io.selvedge.intent.DeclaredObject.OfPolicy;
+import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.PolicySizeLimit;
 import io.selvedge.model.Cidr;
@@ -34,12 +35,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class PolicyManifestParser {
     /** The annotation with which {@link OfPolicy#isSubstitute} is stored. */
-    static final String SUBSTITUTE = "selvedge.io/replaces-invalid-policy";
+    private static final String SUBSTITUTE = "selvedge.io/replaces-invalid-policy";
 
-    static final Map<Direction, String> DIRECTIONS =
+    private static final Map<Direction, String> DIRECTIONS =
             Map.of(Direction.INGRESS, "Ingress", Direction.EGRESS, "Egress");
-    static final Map<Tier, String> TIERS = Map.of(Tier.ADMIN, "Admin", Tier.BASELINE, "Baseline");
-    static final Map<Action, String> ACTIONS =
+    private static final Map<Tier, String> TIERS =
+            Map.of(Tier.ADMIN, "Admin", Tier.BASELINE, "Baseline");
+    private static final Map<Action, String> ACTIONS =
             Map.of(Action.ACCEPT, "Accept", Action.DENY, "Deny", Action.PASS, "Pass");
     static final int MAX_PORT = 65_535;
 
@@ -114,7 +116,8 @@ final class PolicyManifestParser {
                     "split its rules or peers into several policies");
         }
         parser.warnings.forEach(onIgnored);
-        return new OfPolicy(policy, parser.name.location(), parser.isSubstitute());
+        return new OfPolicy(
+                policy, parser.name.location(), parser.isSubstitute(), document.usedManifest());
     }
 
     /**
@@ -125,49 +128,67 @@ final class PolicyManifestParser {
     static @Nullable OfPolicy substitute(YamlField document, boolean isNamespaced) {
         try {
             var parser = new PolicyManifestParser(document, isNamespaced);
-            var policy = isNamespaced ? parser.isolation() : parser.clusterDenial();
-            return policy == null || PolicySizeLimit.size(policy) > PolicySizeLimit.MAX_POLICY_BYTES
-                    ? null
-                    : new OfPolicy(policy, parser.name.location(), true);
+            var spec = document.get("spec", "");
+            var fields = isNamespaced ? isolation(spec) : clusterDenial(spec);
+            if (fields == null) {
+                return null;
+            }
+            // The substitute is parsed from a manifest of its own, so that it can be stored.
+            var kind = isNamespaced ? IntentKind.POLICY : IntentKind.CLUSTER_POLICY;
+            var annotations = YamlField.of("", Map.of(SUBSTITUTE, "true"));
+            var manifest =
+                    YamlField.of(
+                                    document.file(),
+                                    Map.of(
+                                            "apiVersion",
+                                            kind.apiVersion(),
+                                            "kind",
+                                            kind.kindName(),
+                                            "spec",
+                                            fields))
+                            .with("metadata", parser.metadata.with("annotations", annotations));
+            return (OfPolicy)
+                    ManifestReader.declaration(new ManifestObject(manifest), false, _ -> {});
         } catch (ManifestException _) {
             return null; // The caller already reports the first error of the policy.
         }
     }
 
-    private @Nullable NetworkPolicy isolation() throws ManifestException {
-        var spec = document.get("spec", "");
+    private static @Nullable Map<String, Object> isolation(YamlField spec)
+            throws ManifestException {
         boolean hasUnknownField = !spec.unknownFields(SPEC_FIELDS).isEmpty();
-        if (hasUnknownField && spec.find("podSelector") == null) {
+        var selector = spec.find("podSelector");
+        if (hasUnknownField && selector == null) {
             return null; // The selector may be misspelled, so it is not the default.
         }
         var directions =
                 hasUnknownField && spec.find("policyTypes") == null
                         ? DIRECTIONS.keySet()
                         : orElse(() -> policyTypes(spec), DIRECTIONS.keySet());
-        var rules = new TreeMap<Direction, List<Rule>>();
-        directions.forEach(direction -> rules.put(direction, List.of()));
-        return networkPolicy(spec.find("podSelector"), rules);
+        var _ = LabelManifest.selector(selector);
+        return Map.of(
+                "podSelector",
+                selector == null ? Map.of() : selector.usedValue(),
+                "policyTypes",
+                directions.stream().sorted().map(DIRECTIONS::get).toList());
     }
 
-    private NetworkPolicy clusterDenial() throws ManifestException {
-        var spec = document.get("spec", "");
+    private static Map<String, Object> clusterDenial(YamlField spec) throws ManifestException {
         boolean hasUnknownField = !spec.unknownFields(CLUSTER_SPEC_FIELDS).isEmpty();
-        var rules = new TreeMap<Direction, List<Rule>>();
+        var _ = subject(spec);
+        var fields = new TreeMap<String, Object>();
+        fields.put("subject", spec.get("subject", "").usedValue());
+        fields.put("tier", TIERS.get(orElse(() -> tier(spec), Tier.ADMIN)));
+        fields.put("priority", orElse(() -> priority(spec), 0));
         for (var direction : Direction.values()) {
             var field = spec.find(rulesField(direction));
             if (field == null ? hasUnknownField : !orElse(() -> onlyAccepts(field), false)) {
-                rules.put(
-                        direction,
-                        List.of(new Rule("invalid-policy", Action.DENY, List.of(), List.of())));
+                fields.put(
+                        rulesField(direction),
+                        List.of(Map.of("name", "invalid-policy", "action", "Deny")));
             }
         }
-        return new NetworkPolicy(
-                orElse(() -> tier(spec), Tier.ADMIN),
-                "",
-                ManifestValueParser.name(name),
-                orElse(() -> priority(spec), 0),
-                subject(spec),
-                rules);
+        return fields;
     }
 
     private static boolean onlyAccepts(YamlField rules) throws ManifestException {
@@ -192,11 +213,11 @@ final class PolicyManifestParser {
         return annotations != null && annotations.find(SUBSTITUTE) != null;
     }
 
-    static String rulesField(Direction direction) {
+    private static String rulesField(Direction direction) {
         return direction == Direction.INGRESS ? "ingress" : "egress";
     }
 
-    static String peersField(Direction direction) {
+    private static String peersField(Direction direction) {
         return direction == Direction.INGRESS ? "from" : "to";
     }
 

@@ -9,13 +9,12 @@ import io.selvedge.model.IpFamily;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
-import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Parses and writes ServiceExport objects. Both API versions have the same fields. */
+/** Parses ServiceExport objects. Both API versions have the same fields. */
 final class ServiceExportManifest {
     static final String API_VERSION = "multicluster.x-k8s.io/v1beta1";
     static final String ALPHA_API_VERSION = "multicluster.x-k8s.io/v1alpha1";
@@ -50,7 +49,8 @@ final class ServiceExportManifest {
                 name.location(),
                 createdAt(metadata.find("creationTimestamp")),
                 labels,
-                annotations);
+                annotations,
+                document.usedManifest());
     }
 
     private static void checkKeys(YamlField spec, String field) throws ManifestException {
@@ -110,16 +110,5 @@ final class ServiceExportManifest {
         return properties.equals(ExportableProperties.NONE)
                 ? ExportableProperties.NONE
                 : properties;
-    }
-
-    static Map<String, Object> write(OfServiceExport export) {
-        var metadata = ServiceManifestWriter.metadata(export.id());
-        if (export.createdAt() != 0) {
-            metadata.put("creationTimestamp", Instant.ofEpochSecond(export.createdAt()).toString());
-        }
-        var spec = new TreeMap<String, Object>();
-        ServiceManifestWriter.put(spec, LABELS, export.labels());
-        ServiceManifestWriter.put(spec, ANNOTATIONS, export.annotations());
-        return ManifestWriter.object(API_VERSION, "ServiceExport", metadata, spec);
     }
 }

@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServiceManifestParser {
     /** The label that links an EndpointSlice to its Service. */
-    static final String SERVICE_NAME = "kubernetes.io/service-name";
+    private static final String SERVICE_NAME = "kubernetes.io/service-name";
 
-    static final String HEADLESS = "None";
+    private static final String HEADLESS = "None";
     private static final Set<String> PROTOCOLS = Set.of("TCP", "UDP", "SCTP");
 
     /**
@@ -44,10 +44,10 @@ final class ServiceManifestParser {
     /** FabEdge's label for a Service that has DNS names in the {@code global} zone. */
     static final String GLOBAL = "fabedge.io/global-service";
 
-    static final String TOPOLOGY_MODE = "service.kubernetes.io/topology-mode";
+    private static final String TOPOLOGY_MODE = "service.kubernetes.io/topology-mode";
 
     /** The label of a Service that a proxy other than the default proxy serves. */
-    static final String PROXY_NAME = "service.kubernetes.io/service-proxy-name";
+    private static final String PROXY_NAME = "service.kubernetes.io/service-proxy-name";
 
     /** A label that also makes kube-proxy skip a Service, even if it has a cluster IP. */
     private static final String HEADLESS_LABEL = "service.kubernetes.io/headless";
@@ -64,7 +64,10 @@ final class ServiceManifestParser {
                 document.get("spec", "spec: { cidrs: [10.96.0.0/16] }")
                         .get("cidrs", "cidrs: [10.96.0.0/16]");
         return new DeclaredObject.OfServiceCidr(
-                ManifestValueParser.name(name), name.location(), ManifestValueParser.cidrs(cidrs));
+                ManifestValueParser.name(name),
+                name.location(),
+                ManifestValueParser.cidrs(cidrs),
+                document.usedManifest());
     }
 
     static DeclaredObject service(YamlField document, Consumer<ManifestError> onIgnored)
@@ -87,8 +90,8 @@ final class ServiceManifestParser {
         if (nearness.isEmpty()) {
             nearness = FrameworkTopologyParser.levels(metadata, onIgnored);
         }
-        UnsupportedServiceFields.checkService(spec, onIgnored);
-        var labels = metadata.texts("labels");
+        UnsupportedServiceFields.checkService(spec.unrecorded(), onIgnored);
+        var labels = metadata.stringMap("labels");
         var selector = new TreeMap<String, String>();
         spec.texts("selector").forEach((label, value) -> selector.put(label, value.value()));
         var options =
@@ -102,8 +105,8 @@ final class ServiceManifestParser {
                                 ? spec.get("externalName", "externalName: db.example.org").text()
                                 : "",
                         isGlobal(metadata, onIgnored),
-                        labels.containsKey(PROXY_NAME)
-                                || (labels.containsKey(HEADLESS_LABEL) && !addresses.isEmpty()),
+                        labels.find(PROXY_NAME) != null
+                                || (labels.find(HEADLESS_LABEL) != null && !addresses.isEmpty()),
                         ServiceExposureParser.read(document, metadata, spec, onIgnored),
                         null);
         return new DeclaredObject.OfService(
@@ -124,7 +127,8 @@ final class ServiceManifestParser {
                     case "PreferSameZone", "PreferClose" -> TopologyLevel.ZONE;
                     default -> TopologyLevel.ALL;
                 },
-                ServiceExportManifest.exportable(spec, addresses.isEmpty()));
+                ServiceExportManifest.exportable(spec, addresses.isEmpty()),
+                document.usedManifest());
     }
 
     /**
@@ -266,7 +270,8 @@ final class ServiceManifestParser {
                 name.location(),
                 namespace + "/" + service,
                 targets(document),
-                pods(document, namespace));
+                pods(document, namespace),
+                document.usedManifest());
     }
 
     private static SortedMap<String, Integer> targets(YamlField document) throws ManifestException {

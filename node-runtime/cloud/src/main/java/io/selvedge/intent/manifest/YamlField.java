@@ -2,16 +2,19 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
+import io.selvedge.intent.ManifestJson;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.DidYouMean;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.DumpSettings;
@@ -35,8 +38,10 @@ import org.snakeyaml.engine.v2.scanner.StreamReader;
 /**
  * A field of a YAML document, together with its path from the document root. Every error about the
  * field includes the file, the line, the path and a suggested fix.
+ *
+ * @param used the paths of the document's fields that have been read so far
  */
-public record YamlField(String file, String path, Node node) {
+public record YamlField(String file, String path, Node node, Set<String> used) {
     /** The maximum size of a manifest file, in bytes. */
     public static final int LENGTH_MAX = 4 << 20;
 
@@ -76,7 +81,7 @@ public record YamlField(String file, String path, Node node) {
             while (composer.hasNext()) {
                 var node = composer.next();
                 if (!node.getTag().equals(Tag.NULL)) {
-                    reader.read(new YamlField(file, "", node));
+                    reader.read(new YamlField(file, "", node, new HashSet<>()));
                 }
             }
         } catch (BoundedParser.LimitExceeded limit) {
@@ -96,7 +101,7 @@ public record YamlField(String file, String path, Node node) {
      * Wraps an object that is already structured data, consisting of maps, lists and scalar values.
      */
     static YamlField of(String file, Map<String, ?> object) {
-        return new YamlField(file, "", nodeOf(object));
+        return new YamlField(file, "", nodeOf(object), new HashSet<>());
     }
 
     /** Converts the common types itself, which is several times as fast as the library. */
@@ -120,6 +125,76 @@ public record YamlField(String file, String path, Node node) {
         };
     }
 
+    private YamlField use(String childPath, Node child) {
+        used.add(childPath);
+        return new YamlField(file, childPath, child, used);
+    }
+
+    /** Returns this field for reads whose results the declaration does not depend on. */
+    YamlField unrecorded() {
+        return new YamlField(file, path, node, new HashSet<>());
+    }
+
+    /**
+     * Returns the fields of this object that have been read, so it must be the last call of a
+     * parser.
+     */
+    ManifestJson usedManifest() throws ManifestException {
+        return ManifestJson.of(usedValue());
+    }
+
+    /** Returns the parts of this field that have been read, as sorted maps, lists and scalars. */
+    Object usedValue() throws ManifestException {
+        if (node instanceof MappingNode mapping) {
+            var fields = new TreeMap<String, Object>();
+            for (var entry : mapping.getValue()) {
+                if (entry.getKeyNode() instanceof ScalarNode key
+                        && used.contains(child(key.getValue()))) {
+                    fields.put(
+                            key.getValue(),
+                            use(child(key.getValue()), entry.getValueNode()).usedValue());
+                }
+            }
+            return fields;
+        }
+        if (node instanceof SequenceNode) {
+            var values = new ArrayList<Object>();
+            for (var item : used.contains(path + "[0]") ? items() : List.<YamlField>of()) {
+                values.add(item.usedValue());
+            }
+            return values;
+        }
+        if (node.getTag().equals(Tag.INT)) {
+            return number();
+        }
+        return node.getTag().equals(Tag.BOOL) ? (Object) flag() : isText() ? text() : "";
+    }
+
+    /** Returns this field as the root of a document in another file. */
+    YamlField asDocumentOf(String otherFile) {
+        return new YamlField(otherFile, "", node, new HashSet<>());
+    }
+
+    /** Returns this mapping with a field set. Any other kind of value is returned unchanged. */
+    YamlField with(String name, YamlField value) {
+        if (!(node instanceof MappingNode mapping)) {
+            return this;
+        }
+        var fields = new ArrayList<>(mapping.getValue());
+        fields.removeIf(
+                each -> each.getKeyNode() instanceof ScalarNode key && key.getValue().equals(name));
+        fields.add(new NodeTuple(nodeOf(name), value.node()));
+        var copy =
+                new MappingNode(
+                        Tag.MAP,
+                        true,
+                        fields,
+                        FlowStyle.AUTO,
+                        node.getStartMark(),
+                        node.getEndMark());
+        return new YamlField(file, path, copy, used);
+    }
+
     public SourceLocation location() {
         return locationOf(node, path);
     }
@@ -131,9 +206,7 @@ public record YamlField(String file, String path, Node node) {
     /** Returns the named field of this mapping, or null if the field is absent or null. */
     public @Nullable YamlField find(String name) throws ManifestException {
         var found = values().get(name);
-        return found == null || found.getTag().equals(Tag.NULL)
-                ? null
-                : new YamlField(file, child(name), found);
+        return found == null || found.getTag().equals(Tag.NULL) ? null : use(child(name), found);
     }
 
     /**
@@ -153,8 +226,7 @@ public record YamlField(String file, String path, Node node) {
     /** Returns the fields of this mapping in document order. A duplicate key is an error. */
     SequencedMap<String, YamlField> fields() throws ManifestException {
         var fields = new LinkedHashMap<String, YamlField>();
-        values().forEach(
-                        (name, value) -> fields.put(name, new YamlField(file, child(name), value)));
+        values().forEach((name, value) -> fields.put(name, use(child(name), value)));
         return fields;
     }
 
@@ -193,7 +265,7 @@ public record YamlField(String file, String path, Node node) {
     /** Returns an error for each field of this mapping that is not among the given fields. */
     public List<ManifestException> unknownFields(Set<String> known) throws ManifestException {
         var unknownFields = new ArrayList<ManifestException>();
-        for (var field : fields().entrySet()) {
+        for (var field : unrecorded().fields().entrySet()) {
             if (!known.contains(field.getKey())) {
                 unknownFields.add(
                         field.getValue().fault("is not a known field", fix(field.getKey(), known)));
@@ -204,7 +276,7 @@ public record YamlField(String file, String path, Node node) {
 
     private String fix(String unknown, Set<String> known) throws ManifestException {
         var missing = new TreeSet<>(known);
-        missing.removeAll(fields().keySet());
+        missing.removeAll(values().keySet());
         var suggestions = DidYouMean.suggestions(unknown, missing);
         return suggestions.isEmpty()
                 ? "remove it; the known fields are: " + String.join(", ", new TreeSet<>(known))
@@ -217,7 +289,7 @@ public record YamlField(String file, String path, Node node) {
         }
         var items = new ArrayList<YamlField>();
         for (var item : sequence.getValue()) {
-            items.add(new YamlField(file, path + "[" + items.size() + "]", item));
+            items.add(use(path + "[" + items.size() + "]", item));
         }
         return items;
     }
@@ -237,7 +309,8 @@ public record YamlField(String file, String path, Node node) {
                         text,
                         ScalarStyle.PLAIN,
                         node.getStartMark(),
-                        node.getEndMark()));
+                        node.getEndMark()),
+                used);
     }
 
     public String text() throws ManifestException {
@@ -304,6 +377,23 @@ public record YamlField(String file, String path, Node node) {
     Map<String, ValueWithLocation<String>> texts(String name) throws ManifestException {
         var field = find(name);
         return field == null ? Map.of() : field.texts();
+    }
+
+    /** Returns the string map of the named child, for a caller that needs only some entries. */
+    StringMap stringMap(String name) throws ManifestException {
+        var field = find(name);
+        return new StringMap(field == null ? Map.of() : field.unrecorded().texts(), used);
+    }
+
+    /** Labels or annotations, of which only those that are looked up count as read. */
+    record StringMap(Map<String, ValueWithLocation<String>> all, Set<String> used) {
+        @Nullable ValueWithLocation<String> find(String key) {
+            var value = all.get(key);
+            if (value != null) {
+                used.add(value.location().field());
+            }
+            return value;
+        }
     }
 
     private boolean isNull() {

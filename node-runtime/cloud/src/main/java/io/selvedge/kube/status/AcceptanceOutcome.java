@@ -85,8 +85,7 @@ enum AcceptanceOutcome {
         if (effective == null) {
             return NO_EFFECT;
         }
-        if (effective.declaration() instanceof DeclaredObject.OfPolicy policy
-                && policy.isSubstitute()) {
+        if (effective instanceof DeclaredObject.OfPolicy policy && policy.isSubstitute()) {
             return SUBSTITUTED;
         }
         return switch (restriction) {

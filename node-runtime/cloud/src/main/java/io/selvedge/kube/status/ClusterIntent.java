@@ -105,7 +105,7 @@ record ClusterIntent(
         var allConnectors = intent.fabric().cluster() + "." + IntentAssembler.ANY_CONNECTOR;
         var inactive = new ArrayList<ManifestError>();
         for (var declaration : declared.ofKinds(List.of(IntentKind.COMMUNITY))) {
-            if (declaration instanceof OfCommunity(var name, _, var members)) {
+            if (declaration instanceof OfCommunity(var name, _, var members, _)) {
                 var community = intent.communities().get(name);
                 for (var member : members) {
                     var at = member.location();

@@ -9,7 +9,6 @@ import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.manifest.ManifestReader;
-import io.selvedge.intent.manifest.ManifestWriter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -426,7 +425,7 @@ class IntentCacheTest {
     void restoredFabricDoesNotDisablePolicies() {
         var manifest =
                 new HashMap<>(
-                        ManifestWriter.write(fabric(1, "").declared().declarations().getFirst()));
+                        fabric(1, "").declared().declarations().getFirst().manifest().fields());
         var spec =
                 new HashMap<Object, Object>(
                         (Map<?, ?>) Objects.requireNonNull(manifest.get("spec")));
@@ -631,8 +630,7 @@ class IntentCacheTest {
     }
 
     private static CachedObject unknown(CachedObject node) {
-        var manifest =
-                new HashMap<>(ManifestWriter.write(node.declared().declarations().getFirst()));
+        var manifest = new HashMap<>(node.declared().declarations().getFirst().manifest().fields());
         manifest.put(
                 "status",
                 Map.of("conditions", List.of(Map.of("type", "Ready", "status", "Unknown"))));

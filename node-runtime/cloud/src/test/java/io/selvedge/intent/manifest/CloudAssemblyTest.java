@@ -143,7 +143,8 @@ class CloudAssemblyTest {
                                 + more);
         assertThat(
                         ManifestReader.read(
-                                        "again.yaml", ManifestWriter.text(declared.declarations()))
+                                        "again.yaml",
+                                        SampleManifests.storedText(declared.declarations()))
                                 .declarations())
                 .map(DeclaredObject::content)
                 .isEqualTo(declared.declarations().stream().map(DeclaredObject::content).toList());

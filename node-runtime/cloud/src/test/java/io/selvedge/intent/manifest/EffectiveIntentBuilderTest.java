@@ -5,7 +5,9 @@ package io.selvedge.intent.manifest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.intent.AccessRestriction;
+import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ManifestErrorSummary;
@@ -226,7 +228,7 @@ class EffectiveIntentBuilderTest {
     @ParameterizedTest
     @ValueSource(strings = {"10.244.1.0/33", "10.244.2.0/24"})
     void rejectedNodeLosesTheAccessThatItsLabelsRemove(String podCidr) throws IOException {
-        var relay = NodeManifestParser.RELAY + ": \"\", ";
+        var relay = IntentAssembler.RELAY_LABEL + ": \"\", ";
         replace("node1.yaml", "labels: { ", "labels: { " + relay);
         assertThat(node("node1").roles()).contains(Role.RELAY);
 
@@ -431,6 +433,44 @@ class EffectiveIntentBuilderTest {
         assertThat(errors)
                 .extracting(ManifestError::file)
                 .containsExactly("desk.yaml", "fabric.yaml");
+    }
+
+    @Test
+    void storesOnlyTheFieldsThatTheParsersUse() throws IOException {
+        replace("node1.yaml", "labels: { ", "labels: { unused: label, ");
+        write(
+                "c.yaml",
+                "{ apiVersion: fabedge.io/v1alpha1, kind: Cluster, metadata: { name: c, annotations: { unused: a } }, spec: { token: unused } }");
+
+        assertThat(reload().errors()).isEmpty();
+        assertThat(lastGoodFile())
+                .content()
+                .contains("\"kind\":\"Cluster\"")
+                .doesNotContain("unused");
+    }
+
+    @Test
+    void storesItemOfTypedListAndAnyText() throws IOException {
+        write(
+                "list.yaml",
+"""
+{ apiVersion: v1, kind: ServiceList, items: [{ metadata: { name: &name a, labels: { b: *name } },
+  spec: { clusterIP: None, selector: { c: "\\ud800\\n\\0\\u00e9" } } }] }
+""");
+        assertThat(reload().errors()).isEmpty();
+        var before = effective.accepted().stream().map(DeclaredObject::content).toList();
+        restart();
+
+        assertThat(effective.accepted()).map(DeclaredObject::content).hasSize(6).isEqualTo(before);
+    }
+
+    @Test
+    void ignoresTruncatedLastGoodFile() throws IOException {
+        var lines = Files.readAllLines(lastGoodFile());
+        Files.write(lastGoodFile(), lines.subList(0, lines.size() - 2));
+        restart();
+
+        assertThat(effective.accepted()).isEmpty();
     }
 
     @Test

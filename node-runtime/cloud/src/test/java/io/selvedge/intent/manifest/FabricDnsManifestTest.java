@@ -45,7 +45,8 @@ class FabricDnsManifestTest {
                                         List.of("fd00::1"))),
                         true);
 
-        var written = ManifestReader.read("b.yaml", ManifestWriter.text(read.declarations()));
+        var written =
+                ManifestReader.read("b.yaml", SampleManifests.storedText(read.declarations()));
         assertThat(List.of(read, written))
                 .extracting(
                         each -> ((DeclaredObject.OfFabric) each.declarations().getFirst()).dns())

@@ -169,7 +169,7 @@ class IncrementalAssemblyProperties {
         assertThat(Files.readString(file))
                 .startsWith(text)
                 .hasLineCount((int) text.lines().count() + 1);
-        Files.writeString(file, "--- {file: endpoints", StandardOpenOption.APPEND);
+        Files.writeString(file, "{\"changes\":[{\"file\":\"endpoints", StandardOpenOption.APPEND);
         assertStored(after);
     }
 

@@ -9,7 +9,6 @@ import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.LastGoodObjects;
-import io.selvedge.intent.LastGoodObjects.AcceptedObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -165,7 +164,7 @@ class IntentAssemblyProperties {
                 file.write(good);
                 assertThat(contents(file.read().objects())).isEqualTo(contents(good));
                 assertThat(file.read().objects().objects().values())
-                        .extracting(AcceptedObject::file)
+                        .extracting(each -> each.location().file())
                         .containsOnly("all.yaml");
             } finally {
                 Files.delete(path);
@@ -174,7 +173,7 @@ class IntentAssemblyProperties {
     }
 
     private static List<DeclaredObject> declarations(LastGoodObjects good) {
-        return good.objects().values().stream().map(AcceptedObject::declaration).toList();
+        return good.objects().values().stream().toList();
     }
 
     private static Map<String, Object> contents(LastGoodObjects good) {

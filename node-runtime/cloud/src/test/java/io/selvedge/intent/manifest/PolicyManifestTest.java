@@ -347,17 +347,21 @@ class PolicyManifestTest {
         assertThat(errors).singleElement().asString().contains("treat them as unknown");
     }
 
-    /** The API server accepts more labels than a stored YAML document may have. */
+    /** The API server accepts more labels than the authority stores. */
     @ParameterizedTest
     @ValueSource(strings = {"Pod", "Namespace"})
     void hugeObjectDoesNotMakeTheStoredObjectsUnreadable(String kind) throws IOException {
         var labels = new TreeMap<String, String>();
         IntStream.range(0, BoundedParser.NODES_MAX / 2).forEach(i -> labels.put("k" + i, ""));
         var object =
-                ManifestWriter.object(
+                Map.of(
+                        "apiVersion",
                         "v1",
+                        "kind",
                         kind,
+                        "metadata",
                         Map.of("name", "huge", "labels", labels),
+                        "spec",
                         Map.of("nodeName", "node1"));
         var others = new DeclaredObjects.Snapshot(effective.accepted(), List.of());
         var all =
@@ -369,6 +373,7 @@ class PolicyManifestTest {
                 .asString()
                 .contains("treat them as unknown");
         var stored = storedAfterRestart();
+        assertThat(Files.size(state.resolve("good.policies"))).isLessThan(1_000);
         assertThat(stored.namespaces()).isEmpty();
         assertThat(pods(stored))
                 .hasSize(kind.equals("Pod") ? 1 : 0)
@@ -408,21 +413,6 @@ class PolicyManifestTest {
     }
 
     @Test
-    void disabledFabricIsStoredWithoutAFieldThatEarlierReleasesReject() throws IOException {
-        write(
-                "fabric.yaml",
-                SampleManifests.fabric()
-                        .replace("spec:\n", "spec:\n  networkPolicy: { enabled: false }\n"));
-        load();
-
-        assertThat(state.resolve("good"))
-                .content()
-                .contains("selvedge.io/network-policy: disabled")
-                .doesNotContain("networkPolicy");
-        assertThat(storedAfterRestart()).isEqualTo(PolicyIntent.DISABLED);
-    }
-
-    @Test
     void disabledFabricReportsItsPolicies() throws IOException {
         write(
                 "fabric.yaml",
@@ -448,7 +438,7 @@ class PolicyManifestTest {
         assertThat(Files.readString(log)).startsWith(before).hasLineCount(2);
         assertThat(Files.getAttribute(state.resolve("good"), "unix:ino")).isEqualTo(others);
 
-        Files.writeString(log, "--- {file: a.ya", StandardOpenOption.APPEND);
+        Files.writeString(log, "{\"changes\":[{\"file\":\"a.ya", StandardOpenOption.APPEND);
         assertThat(storedAfterRestart()).isEqualTo(loaded);
         load();
         assertThat(Files.readString(log)).hasLineCount(1);
@@ -507,7 +497,7 @@ class PolicyManifestTest {
             delimiter = '|',
             textBlock =
                     """
-                    --- (?=.*lost)  | '#'
+                    \\[(?=.*lost)    | '#'
                     \\{(?=.*lost)    | [
                     lost            | last
                     (?<=lost).*     | ''
@@ -565,15 +555,6 @@ class PolicyManifestTest {
         assertThat(effective.accepted())
                 .extracting(DeclaredObject::key)
                 .containsExactly("NetworkPolicy shop/p");
-    }
-
-    @Test
-    void readsStoredLinesWithoutChecksums() throws IOException {
-        var policy = only(policy(DENY_ALL));
-        var log = state.resolve("good.policies");
-        Files.writeString(log, Files.readString(log).replaceAll(" #.*", ""));
-
-        assertThat(storedAfterRestart().policies().values()).containsExactly(policy);
     }
 
     @Test

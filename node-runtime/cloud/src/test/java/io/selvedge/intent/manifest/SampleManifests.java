@@ -2,6 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
+import io.selvedge.intent.DeclaredObject;
+import java.util.Collection;
+import java.util.stream.Collectors;
+
 /** Small YAML manifests for tests. */
 public final class SampleManifests {
     private SampleManifests() {}
@@ -55,5 +59,12 @@ public final class SampleManifests {
         endpoints: [{ addresses: [10.244.1.7], nodeName: node1, targetRef: { kind: Pod, name: %s } }]
         """
                 .formatted(pod);
+    }
+
+    /** Returns the stored manifests of some declarations as the text of one file. */
+    static String storedText(Collection<DeclaredObject> declarations) {
+        return declarations.stream()
+                .map(each -> "--- " + each.manifest().text() + "\n")
+                .collect(Collectors.joining());
     }
 }

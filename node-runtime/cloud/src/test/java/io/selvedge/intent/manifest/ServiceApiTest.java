@@ -93,7 +93,7 @@ class ServiceApiTest {
         var other = BALANCER.replace("app: till", "service.kubernetes.io/service-proxy-name: ''");
         assertThat(till(loaded(other)).spec().options().otherProxy()).isTrue();
         var read = ManifestReader.read("a.yaml", other).declarations();
-        assertThat(ManifestReader.read("b.yaml", ManifestWriter.text(read)).declarations())
+        assertThat(ManifestReader.read("b.yaml", SampleManifests.storedText(read)).declarations())
                 .map(DeclaredObject::content)
                 .containsExactly(read.getFirst().content());
     }

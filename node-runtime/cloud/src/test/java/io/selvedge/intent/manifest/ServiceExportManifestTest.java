@@ -93,7 +93,7 @@ class ServiceExportManifestTest {
     @Test
     void readsWhatItWrites() {
         var read = ManifestReader.read("a.yaml", dualStackHeadless() + "---\n" + EXPORT);
-        var again = ManifestReader.read("b.yaml", ManifestWriter.text(read.declarations()));
+        var again = ManifestReader.read("b.yaml", SampleManifests.storedText(read.declarations()));
 
         assertThat(again.declarations().stream().map(DeclaredObject::content).toList())
                 .hasSize(2)

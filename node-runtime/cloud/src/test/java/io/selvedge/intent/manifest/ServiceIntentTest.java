@@ -202,7 +202,7 @@ class ServiceIntentTest {
                                 "{ nodeName: node2, targetRef: { kind: Pod, name: b }, conditions: { ready: false, terminating: true } }");
         var read = ManifestReader.read("a.yaml", text).declarations();
 
-        assertThat(ManifestReader.read("b.yaml", ManifestWriter.text(read)).declarations())
+        assertThat(ManifestReader.read("b.yaml", SampleManifests.storedText(read)).declarations())
                 .hasSize(2)
                 .map(DeclaredObject::content)
                 .isEqualTo(read.stream().map(DeclaredObject::content).toList());
@@ -320,11 +320,7 @@ class ServiceIntentTest {
 
     /** Writes the accepted objects as manifests and assembles them again. */
     private static IntentResult.Loaded reloaded(IntentResult.Loaded loaded) {
-        var text =
-                ManifestWriter.text(
-                        loaded.good().objects().values().stream()
-                                .map(LastGoodObjects.AcceptedObject::declaration)
-                                .toList());
+        var text = SampleManifests.storedText(loaded.good().objects().values().stream().toList());
         return (IntentResult.Loaded)
                 IntentAssembler.assemble(
                         "intent", ManifestReader.read("all.yaml", text), LastGoodObjects.EMPTY);
