@@ -9,8 +9,7 @@ fail() { step "FAILED: $*"; exit 1; }
 await() { local until=$((SECONDS + 300)); until "$@" 2>/dev/null; do [ $SECONDS -lt $until ] || fail "$*"; sleep "${pause-1}"; done; }
 address() { on "$1" ip -4 -o address show eth0 | grep -oP 'inet \K[0-9.]+'; }
 status() { echo status | socat -t5 - "UNIX-CONNECT:$root/nodes/$1/data/node.sock"; }
-healthy_status='healthy|carries' # older builds report the second value
-healthy() { for each in "$@"; do [[ "$(status "$each" | jq -r .health)" =~ ^($healthy_status)$ ]] || return; done; }
+healthy() { for each in "$@"; do [[ "$(status "$each" | jq -r .health)" = healthy ]] || return; done; }
 no_relay() { [[ "$(lab status)" != *relay* ]]; }
 
 # Builds a commit, unless its build is cached, and prints the directory of the build.

@@ -10,7 +10,7 @@ healthy_at() {
   timeout 300 perl -MIO::Socket::UNIX -e 'while (1) {
     select undef, undef, undef, 0.03; my $node = IO::Socket::UNIX->new($ARGV[0]) or next; print $node "status\n"; local $/;
     last if <$node> =~ /"converged":true|"inSync":[a-z]+,"health":"(?:$ARGV[1])"/ }
-    open my $up, "/proc/uptime"; print <$up> =~ /^(\S+)/' "$root/nodes/edge1/data/node.sock" "$healthy_status"
+    open my $up, "/proc/uptime"; print <$up> =~ /^(\S+)/' "$root/nodes/edge1/data/node.sock" healthy
 }
 age() { awk -v now="$(healthy_at)" -v tick="$(getconf CLK_TCK)" '{ print now - $22 / tick }' "/proc/$(jvm)/stat"; }
 median() { sort -n | sed -n 3p; }

@@ -31,7 +31,7 @@ final class RejoinNotifier {
 
     static final Duration RESEND_INTERVAL = Duration.ofSeconds(30);
 
-    private static final String ACTOR_NAME = "summons";
+    private static final String ACTOR_NAME = "rejoin";
 
     private final Map<IpAddress, Long> notifiedAt = new HashMap<>();
 

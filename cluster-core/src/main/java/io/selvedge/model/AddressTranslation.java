@@ -172,7 +172,10 @@ public record AddressTranslation(SortedMap<Cidr, Cidr> own, SortedMap<Cidr, Cidr
                     address == null
                             ? pod
                             : new ServiceSpec.Pod(
-                                    pod.node(), pod.name(), convert.apply(address), pod.more()));
+                                    pod.node(),
+                                    pod.name(),
+                                    convert.apply(address),
+                                    pod.attributes()));
         }
         return service.withPods(pods);
     }

@@ -34,25 +34,12 @@ public record CloudNetwork(
 
     /** The network of a cloud that consists only of connectors. */
     public static final CloudNetwork NONE =
-            new CloudNetwork(Cni.SELVEDGE, new TreeSet<>(), new TreeMap<>());
+            new CloudNetwork(Cni.SELVEDGE, new TreeSet<>(), new TreeMap<>(), new TreeMap<>());
 
     public CloudNetwork {
         pods = Collections.unmodifiableSortedSet(new TreeSet<>(pods));
         hosts = Collections.unmodifiableSortedMap(new TreeMap<>(hosts));
         apiServers = Collections.unmodifiableSortedMap(new TreeMap<>(apiServers));
-    }
-
-    /** Creates a cloud network without a known API server. */
-    public CloudNetwork(Cni cni, SortedSet<Cidr> pods, SortedMap<IpAddress, IpAddress> hosts) {
-        this(cni, pods, hosts, new TreeMap<>());
-    }
-
-    /** Returns the text form, which omits absent API servers, as existing journals do. */
-    @Override
-    public String toString() {
-        return "CloudNetwork[cni=%s, pods=%s, hosts=%s%s]"
-                .formatted(
-                        cni, pods, hosts, apiServers.isEmpty() ? "" : ", apiServers=" + apiServers);
     }
 
     /** The CNI plugin that provides the pod network in the cloud. */

@@ -8,7 +8,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Admits a cluster to a cluster set, and limits what the cluster may claim. The host's authority
@@ -32,8 +31,7 @@ import org.jspecify.annotations.Nullable;
  *     same reason. They give the cluster no rights.
  * @param left whether the membership was ended by the member and not by the host
  * @param generation the number of joins under this name
- * @param translated the prefixes that the cluster's connectors translate; null instead of {@link
- *     AddressTranslation#NONE}, for compatibility with existing journals
+ * @param translation the prefixes that the cluster's connectors translate
  */
 public record ClusterAdmission(
         String name,
@@ -47,7 +45,7 @@ public record ClusterAdmission(
         SortedSet<Cidr> retainedCidrs,
         boolean left,
         int generation,
-        @Nullable AddressTranslation translated)
+        AddressTranslation translation)
         implements Payload {
 
     /** The range of all control addresses, from the reserved class E (RFC 1112, section 4). */
@@ -94,36 +92,6 @@ public record ClusterAdmission(
         communities.forEach((community, members) ->
                 copy.put(community, Collections.unmodifiableSortedSet(new TreeSet<>(members))));
         communities = Collections.unmodifiableSortedMap(copy);
-        translated = translated != null && translated.translates() ? translated : null;
-    }
-
-    /** Creates an admission of generation 0, without retained CIDRs or translation. */
-    public ClusterAdmission(
-            String name,
-            RecordPublicKey root,
-            SortedSet<Cidr> podCidrs,
-            SortedSet<Cidr> reservedCidrs,
-            Cidr controlCidr,
-            SortedSet<String> exportNamespaces,
-            SortedMap<String, SortedSet<String>> communities,
-            boolean removed) {
-        this(
-                name,
-                root,
-                podCidrs,
-                reservedCidrs,
-                controlCidr,
-                exportNamespaces,
-                communities,
-                removed,
-                new TreeSet<>(),
-                false,
-                0,
-                null);
-    }
-
-    public AddressTranslation translation() {
-        return translated == null ? AddressTranslation.NONE : translated;
     }
 
     /** Returns this admission with other pod CIDRs, retained CIDRs and translation. */
@@ -191,25 +159,5 @@ public record ClusterAdmission(
     @Override
     public RecordType type() {
         return RecordType.CLUSTER_ADMISSION;
-    }
-
-    /** Returns the text form, which omits a missing translation to match existing journals. */
-    @Override
-    public String toString() {
-        return ("ClusterAdmission[name=%s, root=%s, podCidrs=%s, reservedCidrs=%s, controlCidr=%s, exportNamespaces=%s,"
-                        + " communities=%s, removed=%s, retainedCidrs=%s, left=%s, generation=%s%s]")
-                .formatted(
-                        name,
-                        root,
-                        podCidrs,
-                        reservedCidrs,
-                        controlCidr,
-                        exportNamespaces,
-                        communities,
-                        removed,
-                        retainedCidrs,
-                        left,
-                        generation,
-                        translated == null ? "" : ", translated=" + translated);
     }
 }

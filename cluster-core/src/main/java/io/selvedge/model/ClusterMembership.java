@@ -36,26 +36,6 @@ public record ClusterMembership(
         nodeCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(nodeCidrs));
     }
 
-    public ClusterMembership(
-            String host, RecordPublicKey hostRoot, boolean active, SortedSet<Cidr> retainedCidrs) {
-        this(host, hostRoot, active, retainedCidrs, new TreeSet<>(), new TreeSet<>());
-    }
-
-    /** Creates a membership of generation 0. */
-    public ClusterMembership(
-            String host,
-            RecordPublicKey hostRoot,
-            boolean active,
-            SortedSet<Cidr> retainedCidrs,
-            SortedSet<Cidr> allowedCidrs,
-            SortedSet<Cidr> nodeCidrs) {
-        this(host, hostRoot, active, retainedCidrs, allowedCidrs, nodeCidrs, 0);
-    }
-
-    public ClusterMembership(String host, RecordPublicKey hostRoot, boolean active) {
-        this(host, hostRoot, active, new TreeSet<>());
-    }
-
     @Override
     public RecordType type() {
         return RecordType.CLUSTER_MEMBERSHIP;

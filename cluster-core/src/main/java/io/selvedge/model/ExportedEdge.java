@@ -10,11 +10,6 @@ import org.jspecify.annotations.Nullable;
  * establish direct tunnels to it. Each connector of the edge's cluster publishes its own copy in
  * the {@link Scope.OfExports} scope. The edge's pod CIDRs come from the cluster's profile.
  *
- * <p>On the wire, the record is also a valid deletion of an exported Service that never existed.
- * Earlier releases reject every other record in that scope, but store and forward this one (ADR
- * 15).
- *
- * @param namespace a namespace from which the cluster may export, for that purpose only
  * @param ikeKey null if the edge accepts no direct tunnels any more, for example because its key is
  *     revoked
  * @param publicAddresses the underlay addresses at which the edge accepts IKE without hole punching
@@ -23,15 +18,13 @@ import org.jspecify.annotations.Nullable;
  * @param mapping the edge's NAT mapping, or null if it is not known
  */
 public record ExportedEdge(
-        String namespace,
         String name,
         @Nullable IkeKey ikeKey,
         List<IpAddress> publicAddresses,
         int publicPort,
         @Nullable NatMapping mapping)
         implements Payload {
-    private static final String PLACEHOLDER = "selvedge-edge";
-    private static final String PART = "/" + PLACEHOLDER + "#edge.";
+
     private static final int MAX_IKE_KEY_BYTES = 1_024;
 
     public ExportedEdge {
@@ -47,34 +40,18 @@ public record ExportedEdge(
         publicAddresses = List.copyOf(publicAddresses);
     }
 
-    /** Returns the namespace that the records of a cluster's edges use. */
-    public static String namespaceOf(ClusterAdmission admission) {
-        var namespaces = admission.exportNamespaces();
-        return namespaces.isEmpty() ? "default" : namespaces.first();
-    }
-
     /** Returns the subject of the record that describes an edge of a cluster. */
-    public static Subject subject(String cluster, String namespace, String name) {
-        return ExportedService.subject(cluster, namespace + PART + Digests.shortHex(name));
-    }
-
-    /** Returns whether a subject in the scope of exports has the form of {@link #subject}. */
-    public static boolean isSubject(Subject subject) {
-        return subject.uid().contains(PART);
-    }
-
-    /** Returns the deleted Service as which earlier releases read this record. */
-    public ServiceSpec placeholder() {
-        return ServiceSpec.tombstone(namespace, PLACEHOLDER);
+    public static Subject subject(String cluster, String name) {
+        return new Subject(cluster, "edge:" + Digests.shortHex(name));
     }
 
     /** Returns the record that replaces this record once the edge accepts no direct tunnels. */
     public ExportedEdge withdrawn() {
-        return new ExportedEdge(namespace, name, null, List.of(), 0, null);
+        return new ExportedEdge(name, null, List.of(), 0, null);
     }
 
     @Override
     public RecordType type() {
-        return RecordType.EXPORTED_SERVICE;
+        return RecordType.EXPORTED_EDGE;
     }
 }

@@ -4,6 +4,7 @@ package io.selvedge.model;
 
 import io.selvedge.model.Intent.ServiceIntent;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -61,16 +62,17 @@ public record ExportedService(ServiceSpec spec) implements Payload {
         }
         var pods = new TreeSet<ServiceSpec.Pod>();
         for (var pod : endpoints) {
-            var traits = pod.traits();
+            var attributes = pod.attributes();
             if (pod.address() != null) {
                 var exported =
                         new ServiceSpec.PodAttributes(
-                                traits.condition(),
+                                attributes.condition(),
                                 "",
-                                traits.hostname(),
+                                attributes.hostname(),
                                 List.of(),
                                 List.of(),
-                                traits.targets());
+                                attributes.targets(),
+                                Collections.emptySortedSet());
                 pods.add(new ServiceSpec.Pod(null, pod.name(), pod.address(), exported));
             }
         }
@@ -89,11 +91,11 @@ public record ExportedService(ServiceSpec spec) implements Payload {
                                 List.of(),
                                 false,
                                 false,
-                                service.options().unreadyServe(),
+                                service.options().publishNotReady(),
                                 "",
                                 service.options().global() || export == null,
                                 false,
-                                null,
+                                ServiceExposure.NONE,
                                 export)));
     }
 

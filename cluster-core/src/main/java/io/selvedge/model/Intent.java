@@ -29,36 +29,9 @@ public record Intent(
         services = PersistentSortedMap.copyOf(services);
     }
 
-    /** Creates an intent without network policies. */
-    public Intent(
-            FabricIntent fabric,
-            SortedMap<String, NodeIntent> nodes,
-            SortedMap<String, CommunityIntent> communities,
-            SortedMap<String, ServiceIntent> services,
-            ClusterSetIntent clusterSet) {
-        this(fabric, nodes, communities, services, clusterSet, PolicyIntent.EMPTY);
-    }
-
     /** Returns this intent with the given network policies. */
     public Intent withPolicies(PolicyIntent other) {
         return new Intent(fabric, nodes, communities, services, clusterSet, other);
-    }
-
-    /** Creates the intent of a fabric that declares nothing about other clusters. */
-    public Intent(
-            FabricIntent fabric,
-            SortedMap<String, NodeIntent> nodes,
-            SortedMap<String, CommunityIntent> communities,
-            SortedMap<String, ServiceIntent> services) {
-        this(fabric, nodes, communities, services, ClusterSetIntent.NONE);
-    }
-
-    /** Creates an intent without services. */
-    public Intent(
-            FabricIntent fabric,
-            SortedMap<String, NodeIntent> nodes,
-            SortedMap<String, CommunityIntent> communities) {
-        this(fabric, nodes, communities, new TreeMap<>());
     }
 
     /**
@@ -68,8 +41,6 @@ public record Intent(
      * @param podPools the pools from which an edge without pod CIDRs is allocated one CIDR per IP
      *     family
      * @param fabricCidr the range for the nodes' fabric addresses; null lets the authority choose
-     * @param cloud null instead of {@link CloudNetwork#NONE}, for compatibility with existing
-     *     journals and digests
      */
     public record FabricIntent(
             String cluster,
@@ -78,51 +49,11 @@ public record Intent(
             SortedMap<String, List<IpAddress>> connectors,
             SortedSet<PodPool> podPools,
             @Nullable Cidr fabricCidr,
-            @Nullable CloudNetwork cloud,
-            @Nullable ConnectorPorts ports,
-            @Nullable FabricDns dns) {
-        public FabricIntent(
-                String cluster,
-                SortedSet<Cidr> clusterCidrs,
-                SortedSet<Cidr> serviceCidrs,
-                SortedMap<String, List<IpAddress>> connectors,
-                SortedSet<PodPool> podPools,
-                @Nullable Cidr fabricCidr,
-                @Nullable CloudNetwork cloud,
-                @Nullable ConnectorPorts ports) {
-            this(
-                    cluster,
-                    clusterCidrs,
-                    serviceCidrs,
-                    connectors,
-                    podPools,
-                    fabricCidr,
-                    cloud,
-                    ports,
-                    null);
-        }
-
-        public FabricIntent(
-                String cluster,
-                SortedSet<Cidr> clusterCidrs,
-                SortedSet<Cidr> serviceCidrs,
-                SortedMap<String, List<IpAddress>> connectors) {
-            this(cluster, clusterCidrs, serviceCidrs, connectors, new TreeSet<>());
-        }
-
-        public FabricIntent(
-                String cluster,
-                SortedSet<Cidr> clusterCidrs,
-                SortedSet<Cidr> serviceCidrs,
-                SortedMap<String, List<IpAddress>> connectors,
-                SortedSet<PodPool> podPools) {
-            this(cluster, clusterCidrs, serviceCidrs, connectors, podPools, null, null, null);
-        }
+            CloudNetwork cloud,
+            ConnectorPorts ports,
+            FabricDns dns) {
 
         public FabricIntent {
-            cloud = CloudNetwork.NONE.equals(cloud) ? null : cloud;
-            ports = ConnectorPorts.DEFAULT.equals(ports) ? null : ports;
-            dns = FabricDns.DEFAULT.equals(dns) ? null : dns;
             podPools = Collections.unmodifiableSortedSet(new TreeSet<>(podPools));
             clusterCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(clusterCidrs));
             serviceCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(serviceCidrs));
@@ -157,8 +88,6 @@ public record Intent(
      * @param site empty if the manifest has no site; the node then forms its own site
      * @param blocks the Calico IPAM blocks that contain the node's pods, regardless of {@code
      *     podCidrs}; Selvedge does not allocate these
-     * @param access null instead of {@link CloudToEdgePolicy#PODS_ONLY}, for compatibility with
-     *     existing journals and digests
      * @param publicPort see {@link Payload.NodeGrant#publicPort}
      */
     public record NodeIntent(
@@ -171,42 +100,14 @@ public record Intent(
             SortedSet<Cidr> podCidrs,
             List<IpAddress> publicAddresses,
             SortedSet<Cidr> blocks,
-            @Nullable CloudToEdgePolicy access,
+            CloudToEdgePolicy cloudAccess,
             int publicPort) {
-        /** Creates the intent for a node that uses Selvedge as its CNI plugin. */
-        public NodeIntent(
-                String name,
-                String uid,
-                SortedSet<Role> roles,
-                String site,
-                String zone,
-                String region,
-                SortedSet<Cidr> podCidrs,
-                List<IpAddress> publicAddresses) {
-            this(
-                    name,
-                    uid,
-                    roles,
-                    site,
-                    zone,
-                    region,
-                    podCidrs,
-                    publicAddresses,
-                    new TreeSet<>(),
-                    null,
-                    0);
-        }
 
         public NodeIntent {
-            access = CloudToEdgePolicy.PODS_ONLY.equals(access) ? null : access;
             roles = Collections.unmodifiableSortedSet(new TreeSet<>(roles));
             podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
             publicAddresses = List.copyOf(publicAddresses);
             blocks = Collections.unmodifiableSortedSet(new TreeSet<>(blocks));
-        }
-
-        public CloudToEdgePolicy cloudAccess() {
-            return access == null ? CloudToEdgePolicy.PODS_ONLY : access;
         }
 
         /**

@@ -12,10 +12,10 @@ import java.util.TreeSet;
  * from the Kubernetes API. The record overrides the API only for the pods that it lists, so an old
  * record from an unresponsive node cannot hide newer pods.
  *
- * @param unheard whether the node has been disconnected from the cloud for so long that Kubernetes
- *     probably considers the node down
+ * @param disconnected whether the node has been disconnected from the cloud for so long that
+ *     Kubernetes probably considers the node down
  */
-public record LocalPods(SortedSet<Entry> entries, boolean unheard) implements Payload {
+public record LocalPods(SortedSet<Entry> entries, boolean disconnected) implements Payload {
     public static final LocalPods NONE = new LocalPods(new TreeSet<>(), false);
 
     public LocalPods {
@@ -38,21 +38,13 @@ public record LocalPods(SortedSet<Entry> entries, boolean unheard) implements Pa
      *
      * @param service the service, as {@code namespace/name}
      * @param claim the reported state of the pod
-     * @param basis the version of the service record that the node had when it first reported this
-     *     state
      * @param since the time at which this state was first reported, in seconds of the node's wall
      *     clock
      * @param listed whether a ready state applies only while the service lists a pod with this name
      *     on the reporting node
      */
     public record Entry(
-            String service,
-            String pod,
-            IpAddress address,
-            Claim claim,
-            RecordVersion basis,
-            long since,
-            boolean listed)
+            String service, String pod, IpAddress address, Claim claim, long since, boolean listed)
             implements Comparable<Entry> {
         /** Orders entries by service, pod and address, ignoring the reported state. */
         public static final Comparator<Entry> BY_POD =
@@ -62,20 +54,8 @@ public record LocalPods(SortedSet<Entry> entries, boolean unheard) implements Pa
 
         private static final Comparator<Entry> ORDER =
                 BY_POD.thenComparing(Entry::claim)
-                        .thenComparing(Entry::basis)
                         .thenComparingLong(Entry::since)
                         .thenComparing(Entry::listed);
-
-        /** Creates an entry that applies whether or not the service lists the pod. */
-        public Entry(
-                String service,
-                String pod,
-                IpAddress address,
-                Claim claim,
-                RecordVersion basis,
-                long since) {
-            this(service, pod, address, claim, basis, since, false);
-        }
 
         @Override
         public int compareTo(Entry other) {

@@ -6,12 +6,10 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -48,9 +46,6 @@ public sealed interface Payload
      *
      * @param connectors the connectors, with the public addresses at which edges first contact them
      * @param mtu the MTU of pods and tunnels, in bytes
-     * @param lanKey the legacy key of {@value #LAN_KEY_SIZE} bytes with which older nodes encrypt
-     *     LAN announcements. Authorities no longer generate it, because records are readable by all
-     *     nodes and in backups.
      */
     record FabricSettings(
             String cluster,
@@ -59,89 +54,18 @@ public sealed interface Payload
             Cidr fabricCidr,
             SortedMap<Subject, List<IpAddress>> connectors,
             int mtu,
-            Bytes lanKey,
             CloudNetwork cloud,
             ConnectorPorts ports,
             FabricDns dns)
             implements Payload {
-        public static final int LAN_KEY_SIZE = 32;
 
         public FabricSettings {
-            if (lanKey.size() != 0 && lanKey.size() != LAN_KEY_SIZE) {
-                throw new IllegalArgumentException(
-                        "the LAN key must be empty or have %d bytes, got %d"
-                                .formatted(LAN_KEY_SIZE, lanKey.size()));
-            }
+
             clusterCidrs = sorted(clusterCidrs);
             serviceCidrs = sorted(serviceCidrs);
             var copy = new TreeMap<Subject, List<IpAddress>>();
             connectors.forEach((node, addresses) -> copy.put(node, List.copyOf(addresses)));
             connectors = Collections.unmodifiableSortedMap(copy);
-        }
-
-        /** Creates settings with the default DNS settings. */
-        public FabricSettings(
-                String cluster,
-                SortedSet<Cidr> clusterCidrs,
-                SortedSet<Cidr> serviceCidrs,
-                Cidr fabricCidr,
-                SortedMap<Subject, List<IpAddress>> connectors,
-                int mtu,
-                Bytes lanKey,
-                CloudNetwork cloud,
-                ConnectorPorts ports) {
-            this(
-                    cluster,
-                    clusterCidrs,
-                    serviceCidrs,
-                    fabricCidr,
-                    connectors,
-                    mtu,
-                    lanKey,
-                    cloud,
-                    ports,
-                    FabricDns.DEFAULT);
-        }
-
-        /** Creates settings with the default connector ports. */
-        public FabricSettings(
-                String cluster,
-                SortedSet<Cidr> clusterCidrs,
-                SortedSet<Cidr> serviceCidrs,
-                Cidr fabricCidr,
-                SortedMap<Subject, List<IpAddress>> connectors,
-                int mtu,
-                Bytes lanKey,
-                CloudNetwork cloud) {
-            this(
-                    cluster,
-                    clusterCidrs,
-                    serviceCidrs,
-                    fabricCidr,
-                    connectors,
-                    mtu,
-                    lanKey,
-                    cloud,
-                    ConnectorPorts.DEFAULT);
-        }
-
-        /** Creates settings without a LAN key, for a cloud that consists only of connectors. */
-        public FabricSettings(
-                String cluster,
-                SortedSet<Cidr> clusterCidrs,
-                SortedSet<Cidr> serviceCidrs,
-                Cidr fabricCidr,
-                SortedMap<Subject, List<IpAddress>> connectors,
-                int mtu) {
-            this(
-                    cluster,
-                    clusterCidrs,
-                    serviceCidrs,
-                    fabricCidr,
-                    connectors,
-                    mtu,
-                    Bytes.EMPTY,
-                    CloudNetwork.NONE);
         }
 
         /** Returns whether the fabric has more than one connector, so that failover is possible. */
@@ -152,13 +76,6 @@ public sealed interface Payload
         /** Returns whether the fabric uses IPv6 for pod addresses or fabric addresses. */
         public boolean hasV6() {
             return fabricCidr.isV6() || clusterCidrs.stream().anyMatch(Cidr::isV6);
-        }
-
-        /** Omits the LAN key, which must not appear in logs. */
-        @Override
-        public String toString() {
-            return "FabricSettings[%s, %s, %s, %s, connectors %s, mtu %d]"
-                    .formatted(cluster, clusterCidrs, serviceCidrs, fabricCidr, connectors, mtu);
         }
 
         @Override
@@ -209,38 +126,6 @@ public sealed interface Payload
             publicAddresses = List.copyOf(publicAddresses);
             communities = sorted(communities);
             backbone = sorted(backbone);
-        }
-
-        /** Creates a grant without a proof of possession. */
-        public NodeGrant(
-                String name,
-                SortedSet<Role> roles,
-                String site,
-                String zone,
-                String region,
-                IpAddress fabricAddress,
-                SortedSet<Cidr> podCidrs,
-                List<IpAddress> publicAddresses,
-                SortedSet<String> communities,
-                SortedSet<Subject> backbone,
-                RecordPublicKey recordKey,
-                IkeKey ikeKey) {
-            this(
-                    name,
-                    roles,
-                    site,
-                    zone,
-                    region,
-                    fabricAddress,
-                    podCidrs,
-                    publicAddresses,
-                    communities,
-                    backbone,
-                    recordKey,
-                    ikeKey,
-                    Bytes.EMPTY,
-                    CloudToEdgePolicy.PODS_ONLY,
-                    0);
         }
 
         public boolean isEdge() {
@@ -342,10 +227,20 @@ public sealed interface Payload
      *
      * @param addresses the node's underlay addresses, at most {@value #MAX_ADDRESSES}
      * @param port the IKE port; 500 implies 4500 for NAT traversal (RFC 7296)
+     * @param capability the {@link #CAPABILITY} of the node agent
      */
-    record Endpoint(List<IpAddress> addresses, int port, String backend, long incarnation)
-            implements Payload {
+    record Endpoint(List<IpAddress> addresses, int port, int capability) implements Payload {
         public static final int MAX_ADDRESSES = 8;
+
+        /**
+         * The capability number of this build. Increase it when a node gains a behavior that other
+         * nodes may use only if the node has it, and add a line here.
+         *
+         * <ol>
+         *   <li>The initial formats and protocols.
+         * </ol>
+         */
+        public static final int CAPABILITY = 1;
 
         public Endpoint {
             addresses = List.copyOf(addresses);
@@ -380,11 +275,9 @@ public sealed interface Payload
      */
     record Revocation(RecordPublicKey revoked, String reason, @Nullable Holder holder)
             implements Payload {
-        private static final Pattern NODE_REMOVED_REASON =
-                Pattern.compile("node ([^\\s/]+) is no longer wanted");
 
         /** The node that owned a revoked key, and its fabric address, which is never reused. */
-        public record Holder(Subject node, IpAddress fabricAddress) {}
+        public record Holder(Subject node, String name, IpAddress fabricAddress) {}
 
         public Revocation(RecordPublicKey revoked, String reason) {
             this(revoked, reason, null);
@@ -395,26 +288,8 @@ public sealed interface Payload
          * Removing a node deletes its grant, so an authority that has lost its state can recover
          * these values only from the revocation.
          */
-        public static Revocation ofNode(RecordPublicKey key, String name, @Nullable Holder holder) {
-            return new Revocation(key, "node %s is no longer wanted".formatted(name), holder);
-        }
-
-        /**
-         * Returns the text form, omitting {@code holder} if it is null. Existing journals contain
-         * this text, so the format must not change.
-         */
-        @Override
-        public String toString() {
-            return "Revocation[revoked=%s, reason=%s%s]"
-                    .formatted(revoked, reason, holder == null ? "" : ", holder=" + holder);
-        }
-
-        /**
-         * Returns the name of the removed node, if the key was revoked because of a node removal.
-         */
-        public Optional<String> node() {
-            var matcher = NODE_REMOVED_REASON.matcher(reason);
-            return matcher.matches() ? Optional.of(matcher.group(1)) : Optional.empty();
+        public static Revocation ofNode(RecordPublicKey key, Holder holder) {
+            return new Revocation(key, "node %s was removed".formatted(holder.name()), holder);
         }
 
         @Override

@@ -28,25 +28,16 @@ public record PolicyIntent(
         boolean unknown) {
     /** Enforcement is enabled, and no objects are declared. */
     public static final PolicyIntent EMPTY =
-            new PolicyIntent(true, false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>());
+            new PolicyIntent(true, false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), false);
 
     /** Enforcement is disabled, and no objects are declared. It adds nothing to a digest. */
     public static final PolicyIntent DISABLED =
-            new PolicyIntent(false, false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>());
+            new PolicyIntent(
+                    false, false, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), false);
 
     /** The desired state is not known, so nothing may be published or removed. */
     public static final PolicyIntent UNKNOWN =
             new PolicyIntent(true, true, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), true);
-
-    /** Creates a desired state that is known. */
-    public PolicyIntent(
-            boolean enabled,
-            boolean listsAllPods,
-            SortedMap<String, NetworkPolicy> policies,
-            SortedMap<String, SortedMap<String, String>> namespaces,
-            SortedMap<String, SortedMap<String, PodIdentity>> podsByNode) {
-        this(enabled, listsAllPods, policies, namespaces, podsByNode, false);
-    }
 
     public PolicyIntent {
         policies = Collections.unmodifiableSortedMap(new TreeMap<>(policies));

@@ -30,6 +30,7 @@ public record RecordType(int number) implements Comparable<RecordType> {
     public static final RecordType NODE_PODS = new RecordType(21);
     public static final RecordType POD_ADDRESSES = new RecordType(22);
     public static final RecordType REMOTE_EDGE_TUNNELS = new RecordType(23);
+    public static final RecordType EXPORTED_EDGE = new RecordType(24);
 
     /** Returns whether the type serves network policies. Such records are not in the view. */
     public boolean isPolicy() {
@@ -54,9 +55,9 @@ public record RecordType(int number) implements Comparable<RecordType> {
             case 8 -> "Roster";
             case 9 -> "ServiceSpec";
             case 10 -> "LocalPods";
-            case 11 -> "Links";
-            case 12 -> "HeldConnectors";
-            case 13 -> "Mapping";
+            case 11 -> "PeerLatencies";
+            case 12 -> "ActiveConnectors";
+            case 13 -> "NatMapping";
             case 14 -> "ClusterMembership";
             case 15 -> "ClusterAdmission";
             case 16 -> "ClusterProfile";
@@ -67,6 +68,7 @@ public record RecordType(int number) implements Comparable<RecordType> {
             case 21 -> "NodePods";
             case 22 -> "PodAddresses";
             case 23 -> "RemoteEdgeTunnels";
+            case 24 -> "ExportedEdge";
             default -> "type-" + number;
         };
     }

@@ -23,6 +23,11 @@ public sealed interface Report {
         return Weight.DECISION;
     }
 
+    /** Returns the reason for the report, or null if its type has none. */
+    default @Nullable ReportCause cause() {
+        return null;
+    }
+
     /** Returns how many sequence numbers this report uses. */
     default long numbers() {
         return 1;
@@ -50,7 +55,8 @@ public sealed interface Report {
     }
 
     /** Reports a state change of a tunnel, as observed by one of its two nodes. */
-    record Tunnel(Subject peer, Stage stage, Way way, ReportCause cause) implements Report {
+    record Tunnel(Subject peer, Stage stage, PathKind pathKind, ReportCause cause)
+            implements Report {
         @Override
         public Weight weight() {
             return stage == Stage.REKEYED ? Weight.TELEMETRY : Weight.DECISION;
@@ -91,6 +97,13 @@ public sealed interface Report {
         }
     }
 
+    /**
+     * Reports a change in health.
+     *
+     * @param peer the peer whose tunnel has changed, or null for the health of the node itself
+     */
+    record Health(@Nullable Subject peer, HealthChange change) implements Report {}
+
     /** The lifecycle events of a tunnel. */
     enum Stage {
         PLANNED,
@@ -110,7 +123,7 @@ public sealed interface Report {
     }
 
     /** The path that packets to the peer take after the reported event. */
-    enum Way {
+    enum PathKind {
         DIRECT,
         LAN,
         RELAY,
@@ -123,8 +136,8 @@ public sealed interface Report {
      * @param from the address or subject of the sender
      * @param times the number of occurrences since the same rejection was last reported
      */
-    record RecordRefused(String from, int times, ReportCause cause) implements Report {
-        public RecordRefused {
+    record RecordRejected(String from, int times, ReportCause cause) implements Report {
+        public RecordRejected {
             if (times < 1 || from.length() > ReportCause.TEXT_MAX) {
                 throw new IllegalArgumentException(
                         "a rejection report needs a count of at least 1 and a sender name"
@@ -142,8 +155,8 @@ public sealed interface Report {
      * Reports that something else modified the host's configuration and that the node restored it
      * to match the plan.
      */
-    record DriftHealed(String driver, int operations, ReportCause cause) implements Report {
-        public DriftHealed {
+    record DriftRepaired(String driver, int operations, ReportCause cause) implements Report {
+        public DriftRepaired {
             if (operations < 1 || driver.length() > ReportCause.TEXT_MAX) {
                 throw new IllegalArgumentException(
                         "a drift report needs at least 1 operation and a driver name within"
@@ -155,13 +168,13 @@ public sealed interface Report {
     /**
      * Reports that a fault occurred on the node's host, or that it was resolved.
      *
-     * @param part the node component that reports the fault
-     * @param mended whether the fault has been resolved
+     * @param component the node component that reports the fault
+     * @param resolved whether the fault has been resolved
      * @param cause the description of the fault
      */
-    record Fault(String part, boolean mended, ReportCause cause) implements Report {
+    record Fault(String component, boolean resolved, ReportCause cause) implements Report {
         public Fault {
-            if (part.isBlank() || part.length() > ReportCause.TEXT_MAX) {
+            if (component.isBlank() || component.length() > ReportCause.TEXT_MAX) {
                 throw new IllegalArgumentException(
                         "a fault report needs a non-blank component name within the length limit");
             }
@@ -175,7 +188,7 @@ public sealed interface Report {
      *     or 1
      * @param since a time at or before the first missing report
      */
-    record Gap(LossCause why, long numbers, HybridTimestamp since) implements Report {
+    record Gap(LossCause reason, long numbers, HybridTimestamp since) implements Report {
         public Gap {
             if (numbers < 1) {
                 throw new IllegalArgumentException("a gap must cover at least one sequence number");

@@ -8,12 +8,13 @@ import java.util.List;
  * The reason for a reported decision or event: a human-readable rule and the records that triggered
  * it, each as {@code type subject@version}. Its size is limited so that many reports fit in one
  * datagram.
+ *
+ * @param preexisting whether the report describes a state that already existed, for example at
+ *     startup, rather than a change that has just happened
  */
-public record ReportCause(String rule, List<String> records) {
+public record ReportCause(String rule, List<String> records, boolean preexisting) {
     public static final int TEXT_MAX = 240;
     public static final int RECORDS_MAX = 4;
-
-    private static final String FOUND_PREFIX = "as found: ";
 
     public ReportCause {
         records = List.copyOf(records);
@@ -32,28 +33,16 @@ public record ReportCause(String rule, List<String> records) {
     public static ReportCause of(String rule, List<String> records) {
         return new ReportCause(
                 truncate(rule),
-                records.stream().limit(RECORDS_MAX).map(ReportCause::truncate).toList());
+                records.stream().limit(RECORDS_MAX).map(ReportCause::truncate).toList(),
+                false);
     }
 
     public static ReportCause of(String rule) {
         return of(rule, List.of());
     }
 
-    /**
-     * Prefixes a rule's text with "as found". The prefix means that the report describes a state
-     * that already existed, for example at startup, rather than a change that has just happened.
-     */
-    public static String found(String rule) {
-        return FOUND_PREFIX + rule;
-    }
-
-    /**
-     * Returns whether this cause describes a state that already existed rather than a new change
-     * (see {@link #found}). The method name avoids the prefix {@code is}, so that it is not
-     * serialized as a property.
-     */
-    public boolean wasFound() {
-        return rule.startsWith(FOUND_PREFIX);
+    public ReportCause asPreexisting() {
+        return new ReportCause(rule, records, true);
     }
 
     /**

@@ -34,10 +34,7 @@ public sealed interface Scope extends Comparable<Scope> {
         }
     }
 
-    /**
-     * The scope of one of the service {@link #SHARDS}, which all nodes replicate. Older versions
-     * used one scope per service, named {@code namespace/name}; such scopes remain on cloud nodes.
-     */
+    /** The scope of one of the service {@link #SHARDS}, which all nodes replicate. */
     record OfService(String name) implements Scope {
         /**
          * The 32 scopes over which all service records are distributed. With this number, each

@@ -31,7 +31,13 @@ public record ServiceExposure(
         List<String> notes) {
     public static final ServiceExposure NONE =
             new ServiceExposure(
-                    new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), 0);
+                    new TreeSet<>(),
+                    new TreeSet<>(),
+                    new TreeSet<>(),
+                    new TreeSet<>(),
+                    0,
+                    new TreeSet<>(),
+                    List.of());
 
     public ServiceExposure {
         externalIps = Collections.unmodifiableSortedSet(new TreeSet<>(externalIps));
@@ -40,23 +46,6 @@ public record ServiceExposure(
         sourceRanges = Collections.unmodifiableSortedSet(Cidr.merged(sourceRanges));
         skipped = Collections.unmodifiableSortedSet(new TreeSet<>(skipped));
         notes = List.copyOf(notes);
-    }
-
-    /** Creates the exposure that a manifest declares, before the authority has checked it. */
-    public ServiceExposure(
-            SortedSet<IpAddress> externalIps,
-            SortedSet<IpAddress> loadBalancerIps,
-            SortedSet<IpAddress> proxyIps,
-            SortedSet<Cidr> sourceRanges,
-            int healthCheckNodePort) {
-        this(
-                externalIps,
-                loadBalancerIps,
-                proxyIps,
-                sourceRanges,
-                healthCheckNodePort,
-                new TreeSet<>(),
-                List.of());
     }
 
     /** Returns the external addresses, which are the external IPs and the load balancer VIPs. */

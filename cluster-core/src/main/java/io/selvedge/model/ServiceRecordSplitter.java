@@ -155,14 +155,14 @@ public final class ServiceRecordSplitter {
 
         /** Estimates the encoded size in bytes, including the address and the node's id. */
         int size() {
-            var traits = pod.traits();
+            var attributes = pod.attributes();
             return 130
                     + pod.name().length()
-                    + traits.zone().length()
-                    + traits.hostname().length()
-                    + textSize(traits.forNodes(), 3)
-                    + textSize(traits.forZones(), 3)
-                    + textSize(traits.targets().keySet(), 8);
+                    + attributes.zone().length()
+                    + attributes.hostname().length()
+                    + textSize(attributes.forNodes(), 3)
+                    + textSize(attributes.forZones(), 3)
+                    + textSize(attributes.targets().keySet(), 8);
         }
     }
 
@@ -170,7 +170,6 @@ public final class ServiceRecordSplitter {
         return 22 + port.name().length();
     }
 
-    /** Includes the second copy of the name in the record of an {@link ExportedService}. */
     private static int size(ClusterSetExport export) {
         return 200
                 + ClusterSetExport.size(export.labels())

@@ -7,7 +7,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -21,8 +20,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param clusterIps at most one address per IP family; empty for a headless service
  * @param affinitySeconds the session affinity timeout; 0 disables session affinity
- * @param more optional settings; null instead of {@link Options#DEFAULT}, for compatibility with
- *     existing journals
  */
 public record ServiceSpec(
         String namespace,
@@ -32,7 +29,7 @@ public record ServiceSpec(
         int affinitySeconds,
         Distribution distribution,
         SortedSet<Pod> pods,
-        @Nullable Options more)
+        Options options)
         implements Payload {
 
     /** The {@link #id} of the Service through which pods reach the Kubernetes API server. */
@@ -42,7 +39,7 @@ public record ServiceSpec(
         clusterIps = List.copyOf(clusterIps);
         ports = Collections.unmodifiableSortedSet(new TreeSet<>(ports));
         pods = Collections.unmodifiableSortedSet(new TreeSet<>(pods));
-        more = Options.DEFAULT.equals(more) ? null : more;
+        options = Options.DEFAULT.equals(options) ? Options.DEFAULT : options; // saves memory
         if (affinitySeconds < 0) {
             throw new IllegalArgumentException("the session affinity timeout must not be negative");
         }
@@ -58,16 +55,12 @@ public record ServiceSpec(
                 0,
                 Distribution.EVEN,
                 new TreeSet<>(),
-                null);
+                Options.DEFAULT);
     }
 
     /** Returns the service's {@code namespace/name}. */
     public String id() {
         return namespace + "/" + name;
-    }
-
-    public Options options() {
-        return more == null ? Options.DEFAULT : more;
     }
 
     public ServiceSpec withPods(Collection<Pod> newPods) {
@@ -79,7 +72,11 @@ public record ServiceSpec(
     }
 
     public ServiceExposure exposure() {
-        return Objects.requireNonNullElse(options().exposure(), ServiceExposure.NONE);
+        return options.exposure();
+    }
+
+    public boolean hasExposure() {
+        return !exposure().equals(ServiceExposure.NONE);
     }
 
     public ServiceSpec withExposure(ServiceExposure exposure) {
@@ -102,31 +99,9 @@ public record ServiceSpec(
         return RecordType.SERVICE_SPEC;
     }
 
-    /**
-     * Returns the text form of the service. Existing journals contain this text, so the format must
-     * not change.
-     */
-    @Override
-    public String toString() {
-        return "ServiceSpec[namespace=%s, name=%s, clusterIps=%s, ports=%s, affinitySeconds=%d, distribution=%s, pods=%s%s]"
-                .formatted(
-                        namespace,
-                        name,
-                        clusterIps,
-                        ports,
-                        affinitySeconds,
-                        distribution,
-                        pods,
-                        field("more", more));
-    }
-
-    private static String field(String name, @Nullable Object value) {
-        return value == null ? "" : ", " + name + "=" + value;
-    }
-
     /** The policy for distributing connections over the pods of a service. */
     public enum Distribution {
-        /** Prefers the pods closest to the client, according to {@link Options#nearness}. */
+        /** Prefers the pods closest to the client, according to {@link Options#topologyLevels}. */
         NEAREST,
         /** Distributes connections evenly, or according to the pods' topology hints (KEP-3015). */
         EVEN;
@@ -156,89 +131,59 @@ public record ServiceSpec(
      *
      * @param selector the label selector for its pods; empty if the endpoints are managed
      *     externally
-     * @param nearness the topology levels in which to search for pods, in order; empty for all five
+     * @param topologyLevels the topology levels in which to search for pods, in order; empty for
+     *     all five
      * @param internalLocal whether the ClusterIP routes only to pods on the client's node
      * @param externalLocal whether NodePorts and external addresses route clients outside the
      *     cluster only to pods on the receiving node
-     * @param unreadyServe the value of {@code publishNotReadyAddresses}
+     * @param publishNotReady the value of {@code publishNotReadyAddresses}
      * @param externalName the DNS name for which the service is an alias; otherwise empty
      * @param global whether the service also has DNS names in the zone {@code global}
      * @param otherProxy whether nodes leave the service's addresses to another proxy
-     * @param exposure null instead of {@link ServiceExposure#NONE}, for compatibility with existing
-     *     journals
      * @param export null unless the service also has DNS names in the zone {@code clusterset.local}
      */
     public record Options(
             SortedMap<String, String> selector,
-            List<TopologyLevel> nearness,
+            List<TopologyLevel> topologyLevels,
             boolean internalLocal,
             boolean externalLocal,
-            boolean unreadyServe,
+            boolean publishNotReady,
             String externalName,
             boolean global,
             boolean otherProxy,
-            @Nullable ServiceExposure exposure,
+            ServiceExposure exposure,
             @Nullable ClusterSetExport export) {
         public static final Options DEFAULT =
-                new Options(new TreeMap<>(), List.of(), false, false, false, "", false);
+                new Options(
+                        new TreeMap<>(),
+                        List.of(),
+                        false,
+                        false,
+                        false,
+                        "",
+                        false,
+                        false,
+                        ServiceExposure.NONE,
+                        null);
 
         public Options {
             selector = Collections.unmodifiableSortedMap(new TreeMap<>(selector));
-            nearness = List.copyOf(nearness);
-            exposure = ServiceExposure.NONE.equals(exposure) ? null : exposure;
-        }
-
-        /** Creates the options of a service that Selvedge serves, without exposure or export. */
-        public Options(
-                SortedMap<String, String> selector,
-                List<TopologyLevel> nearness,
-                boolean internalLocal,
-                boolean externalLocal,
-                boolean unreadyServe,
-                String externalName,
-                boolean global) {
-            this(
-                    selector,
-                    nearness,
-                    internalLocal,
-                    externalLocal,
-                    unreadyServe,
-                    externalName,
-                    global,
-                    false,
-                    null,
-                    null);
+            topologyLevels = List.copyOf(topologyLevels);
+            exposure = ServiceExposure.NONE.equals(exposure) ? ServiceExposure.NONE : exposure;
         }
 
         private Options with(ServiceExposure newExposure, @Nullable ClusterSetExport newExport) {
             return new Options(
                     selector,
-                    nearness,
+                    topologyLevels,
                     internalLocal,
                     externalLocal,
-                    unreadyServe,
+                    publishNotReady,
                     externalName,
                     global,
                     otherProxy,
                     newExposure,
                     newExport);
-        }
-
-        /** Returns the text form, which omits unset fields that existing journals do not have. */
-        @Override
-        public String toString() {
-            return "Options[selector=%s, nearness=%s, internalLocal=%s, externalLocal=%s, unreadyServe=%s, externalName=%s, global=%s%s%s%s]"
-                    .formatted(
-                            selector,
-                            nearness,
-                            internalLocal,
-                            externalLocal,
-                            unreadyServe,
-                            externalName,
-                            global,
-                            otherProxy ? ", otherProxy=true" : "",
-                            field("exposure", exposure),
-                            field("export", export));
         }
     }
 
@@ -278,14 +223,12 @@ public record ServiceSpec(
      * @param node null if the endpoint does not run on a fabric node
      * @param name the pod name; empty if the endpoint is not a pod
      * @param address null if the pod's node reports the address
-     * @param more optional attributes; null instead of {@link PodAttributes#DEFAULT}, for
-     *     compatibility with existing journals
      */
     public record Pod(
             @Nullable Subject node,
             String name,
             @Nullable IpAddress address,
-            @Nullable PodAttributes more)
+            PodAttributes attributes)
             implements Comparable<Pod> {
         private static final Comparator<Pod> ORDER =
                 Comparator.comparing(
@@ -297,19 +240,17 @@ public record ServiceSpec(
                                 Comparator.nullsFirst(Comparator.<IpAddress>naturalOrder()));
 
         public Pod {
-            more = PodAttributes.DEFAULT.equals(more) ? null : more;
-        }
-
-        public PodAttributes traits() {
-            return more == null ? PodAttributes.DEFAULT : more;
+            // Most pods can share one instance, which saves memory.
+            attributes =
+                    PodAttributes.DEFAULT.equals(attributes) ? PodAttributes.DEFAULT : attributes;
         }
 
         public Pod withNode(@Nullable Subject other) {
-            return new Pod(other, name, address, more);
+            return new Pod(other, name, address, attributes);
         }
 
-        public Pod withTraits(PodAttributes traits) {
-            return new Pod(node, name, address, traits);
+        public Pod withAttributes(PodAttributes attributes) {
+            return new Pod(node, name, address, attributes);
         }
 
         /**
@@ -317,7 +258,7 @@ public record ServiceSpec(
          * port.
          */
         public int target(Port port) {
-            var targets = traits().targets();
+            var targets = attributes.targets();
             return targets.getOrDefault(
                     port.name(),
                     targets.getOrDefault(PodAttributes.OTHER_PORTS, port.targetPort()));
@@ -326,15 +267,9 @@ public record ServiceSpec(
         @Override
         public int compareTo(Pod other) {
             int order = ORDER.compare(this, other);
-            return order != 0 || Objects.equals(more, other.more)
+            return order != 0 || attributes.equals(other.attributes)
                     ? order
-                    : traits().toString().compareTo(other.traits().toString());
-        }
-
-        @Override
-        public String toString() {
-            return "Pod[node=%s, name=%s%s%s]"
-                    .formatted(node, name, field("address", address), field("more", more));
+                    : attributes.toString().compareTo(other.attributes().toString());
         }
     }
 
@@ -377,7 +312,8 @@ public record ServiceSpec(
                         "",
                         List.of(),
                         List.of(),
-                        Collections.emptySortedMap());
+                        Collections.emptySortedMap(),
+                        Collections.emptySortedSet());
 
         public PodAttributes {
             forNodes = List.copyOf(forNodes);
@@ -390,24 +326,6 @@ public record ServiceSpec(
                     flags.isEmpty()
                             ? Collections.emptySortedSet()
                             : Collections.unmodifiableSortedSet(new TreeSet<>(flags));
-        }
-
-        /** Creates attributes without flags. */
-        public PodAttributes(
-                Condition condition,
-                String zone,
-                String hostname,
-                List<String> forNodes,
-                List<String> forZones,
-                SortedMap<String, Integer> targets) {
-            this(
-                    condition,
-                    zone,
-                    hostname,
-                    forNodes,
-                    forZones,
-                    targets,
-                    Collections.emptySortedSet());
         }
 
         public boolean has(EndpointFlag flag) {
@@ -441,20 +359,6 @@ public record ServiceSpec(
         public PodAttributes withTargets(SortedMap<String, Integer> newTargets) {
             return new PodAttributes(
                     condition, zone, hostname, forNodes, forZones, newTargets, flags);
-        }
-
-        /** Returns the text form, which omits empty flags to match existing journals. */
-        @Override
-        public String toString() {
-            return "PodAttributes[condition=%s, zone=%s, hostname=%s, forNodes=%s, forZones=%s, targets=%s%s]"
-                    .formatted(
-                            condition,
-                            zone,
-                            hostname,
-                            forNodes,
-                            forZones,
-                            targets,
-                            field("flags", flags.isEmpty() ? null : flags));
         }
     }
 }

@@ -129,7 +129,6 @@ public final class IncrementalPlanner {
                         payload.fabricCidr(),
                         payload.connectors(),
                         payload.mtu(),
-                        payload.lanKey(),
                         payload.cloud(),
                         payload.ports(),
                         payload.dns()),

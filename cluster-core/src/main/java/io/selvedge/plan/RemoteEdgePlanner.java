@@ -106,7 +106,7 @@ final class RemoteEdgePlanner {
                                             view, cluster(set, name), connectorInUse(plan, name)));
             edges.put(edge, Optional.ofNullable(copies.get(edge.uid())));
         }
-        var here = RemoteEdges.describe(view, plan.self(), own.payload(), home.admission());
+        var here = RemoteEdges.describe(view, plan.self(), own.payload());
         return edges.isEmpty()
                 ? null
                 : new Inputs(
@@ -198,7 +198,7 @@ final class RemoteEdgePlanner {
             }
             var key = copies == null ? null : copies.chosen().payload().ikeKey();
             if (copies == null || key == null) {
-                return "cluster %s does not offer a direct tunnel to the edge; check that the edge is enrolled, and that it and its connectors run this release"
+                return "cluster %s does not offer a direct tunnel to the edge; check that the edge is enrolled and running"
                         .formatted(edge.cluster());
             }
             if (!copies.agreed()) {

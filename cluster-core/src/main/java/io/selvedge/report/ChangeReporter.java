@@ -4,8 +4,8 @@ package io.selvedge.report;
 
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.Report;
+import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.Stage;
-import io.selvedge.model.Report.Way;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.IkeSa;
@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * Generates reports for the authority by comparing a node's plans and paths with the previous ones.
  *
  * <p>After a restart, tunnels may already exist. They are reported once their paths have been
- * observed, and are marked "as found". The full peer list is reported too, so that the authority
- * can detect tunnels that the previous process removed without a report.
+ * observed, and are marked as preexisting. The full peer list is reported too, so that the
+ * authority can detect tunnels that the previous process removed without a report.
  *
  * <p>Only the first rekey after each change of a tunnel is reported. Tunnels are rekeyed every
  * hour, so further reports would fill the journal of an idle fabric.
@@ -55,8 +55,8 @@ public final class ChangeReporter {
     private @Nullable HealthChange nodeHealth;
 
     /** The properties of the path to a peer whose changes are reported. */
-    private record PathState(Way way, Set<Long> childSas, Set<String> endpoints) {
-        static final PathState NONE = new PathState(Way.NONE, Set.of(), Set.of());
+    private record PathState(PathKind pathKind, Set<Long> childSas, Set<String> endpoints) {
+        static final PathState NONE = new PathState(PathKind.NONE, Set.of(), Set.of());
     }
 
     /**
@@ -90,14 +90,18 @@ public final class ChangeReporter {
         }
         var reports = new ArrayList<Report>();
         if (resending && resentUpTo == null && nodeHealth != null) {
-            reports.add(nodeHealth.repeated().toNodeReport());
+            reports.add(new Report.Health(null, nodeHealth.repeated()));
         }
         while (resending && reports.size() < RESEND_BATCH_SIZE) {
             var inventory = PeerListChunker.chunkAfter(resentUpTo, plan.peers());
             reports.add(inventory);
             for (var peer : inventory.peers()) {
                 if (!unobserved.contains(peer)) {
-                    reports.add(repeatedState(Objects.requireNonNull(plan.peers().get(peer))));
+                    reports.add(currentState(Objects.requireNonNull(plan.peers().get(peer))));
+                    var health = tunnelHealth.get(peer);
+                    if (health != null) {
+                        reports.add(new Report.Health(peer, health.repeated()));
+                    }
                 }
                 resentUpTo = peer;
             }
@@ -127,7 +131,7 @@ public final class ChangeReporter {
         for (var peer : changed) {
             var planned = next.peers().get(peer);
             if (planned != null && !before.peers().containsKey(peer)) {
-                reports.add(tunnel(peer, Stage.PLANNED, Way.NONE, cause("planned", planned)));
+                reports.add(tunnel(peer, Stage.PLANNED, PathKind.NONE, cause("planned", planned)));
             }
         }
         for (var peer : changed) {
@@ -139,7 +143,11 @@ public final class ChangeReporter {
                 rekeyed.remove(peer);
 
                 reports.add(
-                        tunnel(peer, Stage.REMOVED, Way.NONE, cause("no longer planned", planned)));
+                        tunnel(
+                                peer,
+                                Stage.REMOVED,
+                                PathKind.NONE,
+                                cause("no longer planned", planned)));
             }
         }
         return reports;
@@ -153,24 +161,12 @@ public final class ChangeReporter {
     public List<Report> onHealthChanged(@Nullable Subject peer, HealthChange change) {
         if (peer == null) {
             nodeHealth = change;
-            return List.of(change.toNodeReport());
-        }
-        var planned = plan == null ? null : plan.peers().get(peer);
-        if (planned == null) {
+        } else if (plan != null && plan.peers().containsKey(peer)) {
+            tunnelHealth.put(peer, change);
+        } else {
             return List.of();
         }
-        tunnelHealth.put(peer, change);
-        var state = currentState(planned);
-        return List.of(tunnel(peer, state.stage(), state.way(), change.toCause()));
-    }
-
-    /** Returns a report of a tunnel's current state, including its last reported health. */
-    private Report repeatedState(PeerPlan peer) {
-        var state = currentState(peer);
-        var health = tunnelHealth.get(peer.peer());
-        return health == null
-                ? state
-                : tunnel(peer.peer(), state.stage(), state.way(), health.repeated().toCause());
+        return List.of(new Report.Health(peer, change));
     }
 
     /**
@@ -201,10 +197,10 @@ public final class ChangeReporter {
             if (path == null || !desired.peers().containsKey(peer.peer())) {
                 continue;
             }
-            var way = way(path, isDown.test(peer.peer()));
+            var pathKind = pathKind(path, isDown.test(peer.peer()));
             var before = pathStates.getOrDefault(peer.peer(), PathState.NONE);
-            if (way == Way.RELAY
-                    && before.way() != Way.RELAY
+            if (pathKind == PathKind.RELAY
+                    && before.pathKind() != PathKind.RELAY
                     && !Objects.equals(verifiedRelays.get(peer.peer()), path.sinceMillis())) {
                 continue;
             }
@@ -212,7 +208,7 @@ public final class ChangeReporter {
             var endpoints = endpoints(peer, observed);
             var now =
                     new PathState(
-                            way,
+                            pathKind,
                             Set.copyOf(path.childIds()),
                             endpoints.isEmpty() ? before.endpoints() : endpoints);
             pathStates.put(peer.peer(), now);
@@ -224,8 +220,8 @@ public final class ChangeReporter {
                         tunnel(
                                 peer.peer(),
                                 stage,
-                                way,
-                                cause(rule(before.way(), way, stage), peer)));
+                                pathKind,
+                                cause(rule(before.pathKind(), pathKind, stage), peer)));
             }
         }
         return reports;
@@ -241,25 +237,25 @@ public final class ChangeReporter {
     }
 
     /**
-     * Returns a report of a tunnel's current state, marked "as found" because the authority may
+     * Returns a report of a tunnel's current state, marked as preexisting because the authority may
      * already know it.
      */
     private Report.Tunnel currentState(PeerPlan peer) {
         var now = pathStates.getOrDefault(peer.peer(), PathState.NONE);
         var stage = Objects.requireNonNullElse(stage(PathState.NONE, now), Stage.PLANNED);
-        var rule = ReportCause.found(rule(Way.NONE, now.way(), stage));
-        return tunnel(peer.peer(), stage, now.way(), cause(rule, peer));
+        var rule = rule(PathKind.NONE, now.pathKind(), stage);
+        return tunnel(peer.peer(), stage, now.pathKind(), cause(rule, peer).asPreexisting());
     }
 
     private static @Nullable Stage stage(PathState before, PathState now) {
-        if (now.way() != before.way()) {
-            return switch (now.way()) {
+        if (now.pathKind() != before.pathKind()) {
+            return switch (now.pathKind()) {
                 case NONE -> Stage.LOST;
                 case RELAY -> Stage.RELAYED;
-                case DIRECT, LAN -> isDirect(before.way()) ? Stage.MOVED : Stage.ESTABLISHED;
+                case DIRECT, LAN -> isDirect(before.pathKind()) ? Stage.MOVED : Stage.ESTABLISHED;
             };
         }
-        if (!isDirect(now.way())) {
+        if (!isDirect(now.pathKind())) {
             return null;
         }
         if (!before.endpoints().isEmpty() && !before.endpoints().containsAll(now.endpoints())) {
@@ -268,11 +264,11 @@ public final class ChangeReporter {
         return before.childSas().containsAll(now.childSas()) ? null : Stage.REKEYED;
     }
 
-    private static boolean isDirect(Way way) {
-        return way == Way.DIRECT || way == Way.LAN;
+    private static boolean isDirect(PathKind pathKind) {
+        return pathKind == PathKind.DIRECT || pathKind == PathKind.LAN;
     }
 
-    private static String rule(Way before, Way now, Stage stage) {
+    private static String rule(PathKind before, PathKind now, Stage stage) {
         return switch (stage) {
             case ESTABLISHED -> "the direct path is healthy";
             case RELAYED ->
@@ -300,17 +296,18 @@ public final class ChangeReporter {
         return endpoints;
     }
 
-    private static Way way(PeerPath path, boolean isDown) {
+    private static PathKind pathKind(PeerPath path, boolean isDown) {
         return switch (path.type()) {
-            case DIRECT -> Way.DIRECT;
-            case LAN -> Way.LAN;
-            case RELAY -> isDown ? Way.NONE : Way.RELAY;
-            case NONE -> Way.NONE;
+            case DIRECT -> PathKind.DIRECT;
+            case LAN -> PathKind.LAN;
+            case RELAY -> isDown ? PathKind.NONE : PathKind.RELAY;
+            case NONE -> PathKind.NONE;
         };
     }
 
-    private static Report.Tunnel tunnel(Subject peer, Stage stage, Way way, ReportCause cause) {
-        return new Report.Tunnel(peer, stage, way, cause);
+    private static Report.Tunnel tunnel(
+            Subject peer, Stage stage, PathKind pathKind, ReportCause cause) {
+        return new Report.Tunnel(peer, stage, pathKind, cause);
     }
 
     private static ReportCause cause(String what, PeerPlan peer) {

@@ -140,7 +140,7 @@ public final class Outbox {
             if (next.first() <= written) {
                 break;
             }
-            lines.addFirst(new OutboxLine.Entry(epoch, next.first(), next.what()));
+            lines.addFirst(new OutboxLine.Entry(epoch, next.first(), next.timestamped()));
         }
         boolean ackDue =
                 base > baseWritten
@@ -221,7 +221,7 @@ public final class Outbox {
         return new Status(
                 reports.size(),
                 bytes,
-                oldest == null ? null : oldest.what().at(),
+                oldest == null ? null : oldest.timestamped().at(),
                 epoch,
                 epoch == 0 ? 0 : base - 1,
                 dropped);
@@ -276,12 +276,13 @@ public final class Outbox {
     }
 
     private static boolean isLostDisk(StoredReport first) {
-        return first.what().report() instanceof Gap(var why, _, _) && why == Gap.LossCause.DISK;
+        return first.timestamped().report() instanceof Gap gap
+                && gap.reason() == Gap.LossCause.DISK;
     }
 
     private void trim() {
         long target = settings.bytesMax() / 4 * 3;
-        drop(each -> each.what().report().weight() == Report.Weight.TELEMETRY, target);
+        drop(each -> each.timestamped().report().weight() == Report.Weight.TELEMETRY, target);
         if (bytes > settings.bytesMax() / 8 * 7) {
             drop(_ -> true, target);
         }
@@ -321,7 +322,7 @@ public final class Outbox {
         for (var each : reports) {
             long entryEpoch =
                     epoch == 0 && each.first() <= previousEpochLast ? previousEpoch : epoch;
-            lines.add(new OutboxLine.Entry(entryEpoch, each.first(), each.what()));
+            lines.add(new OutboxLine.Entry(entryEpoch, each.first(), each.timestamped()));
         }
         return List.copyOf(lines);
     }

@@ -22,12 +22,12 @@ public sealed interface OutboxLine {
         return switch (this) {
             case Head(long epoch, long last, var hlc) ->
                     isInRange(epoch) && isInRange(last) && isInRange(hlc.millis());
-            case Entry(long epoch, long number, var what) ->
+            case Entry(long epoch, long number, var timestamped) ->
                     isInRange(epoch)
                             && isInRange(number)
                             && number > 0
-                            && isInRange(what.report().numbers())
-                            && isInRange(what.hlc().millis());
+                            && isInRange(timestamped.report().numbers())
+                            && isInRange(timestamped.hlc().millis());
             case Acknowledged(long epoch, long upTo) -> isInRange(epoch) && isInRange(upTo);
         };
     }
@@ -41,11 +41,11 @@ public sealed interface OutboxLine {
         for (int i = 0; i < lines.size(); i++) {
             switch (lines.get(i)) {
                 case Head head -> last = head.last();
-                case Entry(_, long number, var what) -> {
+                case Entry(_, long number, var timestamped) -> {
                     if (number > last + 1) {
                         return i;
                     }
-                    last = Math.max(last, number + what.report().numbers() - 1);
+                    last = Math.max(last, number + timestamped.report().numbers() - 1);
                 }
                 case Acknowledged(_, long upTo) -> {
                     if (upTo > last) {
@@ -74,7 +74,7 @@ public sealed interface OutboxLine {
      * A line that stores one report with its sequence number. {@code epoch} is the run of sequence
      * numbers that the report belongs to, or 0 if the gateway has not assigned one yet.
      */
-    record Entry(long epoch, long number, TimestampedReport what) implements OutboxLine {}
+    record Entry(long epoch, long number, TimestampedReport timestamped) implements OutboxLine {}
 
     /** Records that all reports of the epoch up to this sequence number were acknowledged. */
     record Acknowledged(long epoch, long upTo) implements OutboxLine {}

@@ -49,7 +49,7 @@ public record ReceivedReportTracker(
     }
 
     /** A report with its first sequence number. A gap report covers several numbers. */
-    public record NumberedReport(long number, TimestampedReport what) {}
+    public record NumberedReport(long number, TimestampedReport timestamped) {}
 
     /**
      * A range of report sequence numbers that the journal has lost. The node discarded these
@@ -172,7 +172,7 @@ public record ReceivedReportTracker(
      */
     private static NumberedReport rest(TimestampedReport reported, long accepted, long last) {
         var gap = (Gap) reported.report();
-        var rest = new Gap(gap.why(), last - accepted, gap.since());
+        var rest = new Gap(gap.reason(), last - accepted, gap.since());
         return new NumberedReport(
                 accepted + 1, new TimestampedReport(reported.at(), reported.hlc(), rest));
     }

@@ -10,11 +10,11 @@ public sealed interface ReportAck {
     /**
      * Confirms that the node may number its reports from 1 again, in a new epoch.
      *
-     * @param formerUpTo the last accepted sequence number of the previous epoch that the node
+     * @param previousUpTo the last accepted sequence number of the previous epoch that the node
      *     specified in its request
      * @param first whether no report from the node has ever been accepted
      */
-    record EpochOpened(long epoch, long formerUpTo, boolean first) implements ReportAck {}
+    record EpochOpened(long epoch, long previousUpTo, boolean first) implements ReportAck {}
 
     /**
      * A cumulative acknowledgement: all reports of the epoch up to this sequence number are in the

@@ -50,8 +50,8 @@ record RestoredOutboxState(
             for (var line : lines) {
                 switch (line) {
                     case OutboxLine.Head head -> head(head);
-                    case OutboxLine.Entry(long epoch, long number, var what) ->
-                            entry(epoch, StoredReport.of(number, what));
+                    case OutboxLine.Entry(long epoch, long number, var timestamped) ->
+                            entry(epoch, StoredReport.of(number, timestamped));
                     case OutboxLine.Acknowledged(long epoch, long upTo) ->
                             acknowledged(epoch, upTo);
                 }
@@ -76,7 +76,8 @@ record RestoredOutboxState(
                 var lost = new Gap(Gap.LossCause.DISK, next.first() - last - 1, before);
                 reports.add(
                         StoredReport.of(
-                                last + 1, new TimestampedReport(next.what().at(), before, lost)));
+                                last + 1,
+                                new TimestampedReport(next.timestamped().at(), before, lost)));
             }
             reports.add(next);
             hlc = hlc.max(next.hlc());

@@ -134,7 +134,7 @@ final class SendWindow {
                         epoch,
                         reports.iterator().next().first(),
                         batchReports.getFirst().first(),
-                        batchReports.stream().map(StoredReport::what).toList());
+                        batchReports.stream().map(StoredReport::timestamped).toList());
         inFlight.add(new InFlightBatch(batch, sentUpTo));
         rateLimiter.take();
         quota.spend(batch);

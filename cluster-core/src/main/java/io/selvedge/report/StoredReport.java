@@ -14,17 +14,17 @@ import io.selvedge.wire.ReportCodec;
  * @param first the report's first sequence number; a gap covers several numbers
  * @param size the encoded size in bytes, on disk and in a datagram
  */
-record StoredReport(long first, TimestampedReport what, int size) {
+record StoredReport(long first, TimestampedReport timestamped, int size) {
     /** The approximate heap usage of a report in addition to its encoded size, in bytes. */
     static final int OVERHEAD = 160;
 
-    static StoredReport of(long first, TimestampedReport what) {
-        return new StoredReport(first, what, ReportCodec.encode(what).size());
+    static StoredReport of(long first, TimestampedReport timestamped) {
+        return new StoredReport(first, timestamped, ReportCodec.encode(timestamped).size());
     }
 
     /** Returns the last sequence number that the report covers. */
     long last() {
-        return first + what.report().numbers() - 1;
+        return first + timestamped.report().numbers() - 1;
     }
 
     long cost() {
@@ -32,31 +32,31 @@ record StoredReport(long first, TimestampedReport what, int size) {
     }
 
     boolean isGap() {
-        return what.report() instanceof Gap;
+        return timestamped.report() instanceof Gap;
     }
 
     /** Returns a copy that starts at a different sequence number. */
     StoredReport renumbered(long number) {
-        return new StoredReport(number, what, size);
+        return new StoredReport(number, timestamped, size);
     }
 
     /** Returns the gap that replaces this report when it is dropped. */
     StoredReport asGap() {
         return isGap()
                 ? this
-                : of(first, withReport(new Gap(Gap.LossCause.NO_ROOM, 1, what.hlc())));
+                : of(first, withReport(new Gap(Gap.LossCause.NO_ROOM, 1, timestamped.hlc())));
     }
 
     /** Merges this gap with the directly following gap. */
     StoredReport mergedWith(StoredReport next) {
-        var gap = (Gap) what.report();
-        long numbers = gap.numbers() + next.what.report().numbers();
-        return of(first, next.withReport(new Gap(gap.why(), numbers, gap.since())));
+        var gap = (Gap) timestamped.report();
+        long numbers = gap.numbers() + next.timestamped.report().numbers();
+        return of(first, next.withReport(new Gap(gap.reason(), numbers, gap.since())));
     }
 
     boolean canMergeWith(StoredReport next) {
-        return what.report() instanceof Gap(var why, _, _)
-                && next.what.report() instanceof Gap(var other, _, _)
+        return timestamped.report() instanceof Gap(var why, _, _)
+                && next.timestamped.report() instanceof Gap(var other, _, _)
                 && why == other;
     }
 
@@ -64,15 +64,15 @@ record StoredReport(long first, TimestampedReport what, int size) {
      * Returns the part of this gap after the given sequence number, which must be within the gap.
      */
     StoredReport remainderAfter(long number) {
-        var gap = (Gap) what.report();
-        return of(number + 1, withReport(new Gap(gap.why(), last() - number, gap.since())));
+        var gap = (Gap) timestamped.report();
+        return of(number + 1, withReport(new Gap(gap.reason(), last() - number, gap.since())));
     }
 
     HybridTimestamp hlc() {
-        return what.hlc();
+        return timestamped.hlc();
     }
 
     private TimestampedReport withReport(Report report) {
-        return new TimestampedReport(what.at(), what.hlc(), report);
+        return new TimestampedReport(timestamped.at(), timestamped.hlc(), report);
     }
 }

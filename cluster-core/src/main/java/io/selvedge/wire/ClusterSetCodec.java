@@ -12,7 +12,6 @@ import io.selvedge.model.ExportedService;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.ServiceSpec;
 import io.selvedge.wire.proto.ClusterAdmissionProto;
 import io.selvedge.wire.proto.ClusterCommunityProto;
 import io.selvedge.wire.proto.ClusterConnectorProto;
@@ -118,9 +117,7 @@ final class ClusterSetCodec {
                                 retained,
                                 proto.getLeft(),
                                 proto.getGeneration(),
-                                own.isEmpty() && aliases.isEmpty()
-                                        ? null
-                                        : new AddressTranslation(own, aliases)));
+                                new AddressTranslation(own, aliases)));
     }
 
     private static List<PrefixPairProto> pairs(SortedMap<Cidr, Cidr> exposedByLocal) {
@@ -213,21 +210,13 @@ final class ClusterSetCodec {
     }
 
     static ExportedServiceProto export(ExportedService export) {
-        var spec = export.spec();
-        var proto = ExportedServiceProto.newBuilder();
-        if (spec.options().global() || spec.options().export() == null) {
-            return proto.setSpec(ServiceCodec.service(spec)).build();
-        }
-        return proto.setSpec(
-                        ServiceCodec.service(ServiceSpec.tombstone(spec.namespace(), spec.name())))
-                .setClusterSetOnly(ServiceCodec.service(spec))
+        return ExportedServiceProto.newBuilder()
+                .setSpec(ServiceCodec.service(export.spec()))
                 .build();
     }
 
     static Payload export(ExportedServiceProto proto) throws MalformedRecord {
-        return new ExportedService(
-                ServiceCodec.service(
-                        proto.hasClusterSetOnly() ? proto.getClusterSetOnly() : proto.getSpec()));
+        return new ExportedService(ServiceCodec.service(proto.getSpec()));
     }
 
     static ClusterRoutesProto routes(ClusterRoutes routes) {

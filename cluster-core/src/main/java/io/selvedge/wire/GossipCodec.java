@@ -13,8 +13,8 @@ import io.selvedge.wire.proto.DatagramProto;
 import io.selvedge.wire.proto.DetourProto;
 import io.selvedge.wire.proto.DigestsProto;
 import io.selvedge.wire.proto.GossipProto;
-import io.selvedge.wire.proto.HeldProto;
 import io.selvedge.wire.proto.InterestsProto;
+import io.selvedge.wire.proto.ListedRecordProto;
 import io.selvedge.wire.proto.ListingProto;
 import io.selvedge.wire.proto.PullProto;
 import io.selvedge.wire.proto.PushProto;
@@ -228,8 +228,8 @@ public final class GossipCodec {
                         .setAfter(bound(listing.after()))
                         .setUpTo(bound(listing.upTo()));
         for (var listed : listing.records()) {
-            proto.addHeld(
-                    HeldProto.newBuilder()
+            proto.addRecords(
+                    ListedRecordProto.newBuilder()
                             .setSlot(WireFields.string(listed.slot()))
                             .setEpoch(listed.version().epoch())
                             .setSequence(listed.version().sequence())
@@ -243,10 +243,10 @@ public final class GossipCodec {
                 WireFields.scope("listing.scope", proto.getScope()),
                 bound("listing.after", proto.getAfter(), GossipMessage.HASH_SIZE),
                 bound("listing.up_to", proto.getUpTo(), GossipMessage.HASH_SIZE),
-                WireFields.list("listing.held", proto.getHeldList(), GossipCodec::listed));
+                WireFields.list("listing.records", proto.getRecordsList(), GossipCodec::listed));
     }
 
-    private static GossipMessage.ListedRecord listed(String field, HeldProto proto)
+    private static GossipMessage.ListedRecord listed(String field, ListedRecordProto proto)
             throws MalformedRecord {
         return new GossipMessage.ListedRecord(
                 hash(field + ".slot", proto.getSlot()),

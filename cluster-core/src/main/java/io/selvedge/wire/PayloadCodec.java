@@ -33,6 +33,7 @@ import io.selvedge.model.RemoteEdgeTunnels;
 import io.selvedge.model.Role;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
+import io.selvedge.wire.proto.ActiveConnectorsProto;
 import io.selvedge.wire.proto.ApiServerProto;
 import io.selvedge.wire.proto.ClusterAdmissionProto;
 import io.selvedge.wire.proto.ClusterMembershipProto;
@@ -42,15 +43,15 @@ import io.selvedge.wire.proto.CommunityProto;
 import io.selvedge.wire.proto.ConnectorProto;
 import io.selvedge.wire.proto.DnsForwardProto;
 import io.selvedge.wire.proto.EndpointProto;
+import io.selvedge.wire.proto.ExportedEdgeProto;
 import io.selvedge.wire.proto.ExportedServiceProto;
 import io.selvedge.wire.proto.FabricSettingsProto;
-import io.selvedge.wire.proto.HeldConnectorsProto;
-import io.selvedge.wire.proto.LinksProto;
 import io.selvedge.wire.proto.LocalPodsProto;
-import io.selvedge.wire.proto.MappingProto;
+import io.selvedge.wire.proto.NatMappingProto;
 import io.selvedge.wire.proto.NodeGrantProto;
 import io.selvedge.wire.proto.NodePodsProto;
 import io.selvedge.wire.proto.ObservationProto;
+import io.selvedge.wire.proto.PeerLatenciesProto;
 import io.selvedge.wire.proto.PodAddressesProto;
 import io.selvedge.wire.proto.PolicyBucketProto;
 import io.selvedge.wire.proto.PolicyIndexProto;
@@ -117,22 +118,20 @@ final class PayloadCodec {
             case 8 -> TrustCodec.roster(RosterProto.parseFrom(bytes));
             case 9 -> ServiceCodec.service(ServiceSpecProto.parseFrom(bytes));
             case 10 -> ServiceCodec.pods(LocalPodsProto.parseFrom(bytes));
-            case 11 -> ServiceCodec.latencies(LinksProto.parseFrom(bytes));
-            case 12 -> activeConnectors(HeldConnectorsProto.parseFrom(bytes));
-            case 13 -> mapping(MappingProto.parseFrom(bytes));
+            case 11 -> ServiceCodec.latencies(PeerLatenciesProto.parseFrom(bytes));
+            case 12 -> activeConnectors(ActiveConnectorsProto.parseFrom(bytes));
+            case 13 -> mapping(NatMappingProto.parseFrom(bytes));
             case 14 -> ClusterSetCodec.membership(ClusterMembershipProto.parseFrom(bytes));
             case 15 -> ClusterSetCodec.admission(ClusterAdmissionProto.parseFrom(bytes));
             case 16 -> ClusterSetCodec.profile(ClusterProfileProto.parseFrom(bytes));
-            case 17 -> {
-                var proto = ExportedServiceProto.parseFrom(bytes);
-                yield proto.hasEdge() ? RemoteEdgeCodec.edge(proto) : ClusterSetCodec.export(proto);
-            }
+            case 17 -> ClusterSetCodec.export(ExportedServiceProto.parseFrom(bytes));
             case 18 -> ClusterSetCodec.routes(ClusterRoutesProto.parseFrom(bytes));
             case 19 -> PolicyCodec.index(PolicyIndexProto.parseFrom(bytes));
             case 20 -> PolicyCodec.bucket(PolicyBucketProto.parseFrom(bytes));
             case 21 -> PolicyCodec.nodePods(NodePodsProto.parseFrom(bytes));
             case 22 -> PolicyCodec.addresses(PodAddressesProto.parseFrom(bytes));
             case 23 -> RemoteEdgeCodec.tunnels(RemoteEdgeTunnelsProto.parseFrom(bytes));
+            case 24 -> RemoteEdgeCodec.edge(ExportedEdgeProto.parseFrom(bytes));
             default -> null;
         };
     }
@@ -148,8 +147,7 @@ final class PayloadCodec {
                         .setConnectorUdpPort(settings.ports().udp())
                         .setConnectorTcpPort(settings.ports().tcp())
                         .setConnectorWorkers(settings.ports().workers())
-                        .setKubeDnsNotRedirected(settings.dns().kubeDnsNotRedirected())
-                        .setLanKey(WireFields.string(settings.lanKey()));
+                        .setKubeDnsNotRedirected(settings.dns().kubeDnsNotRedirected());
         settings.dns()
                 .forwards()
                 .forEach((zone, servers) ->
@@ -177,13 +175,7 @@ final class PayloadCodec {
     }
 
     private static Payload settings(FabricSettingsProto proto) throws MalformedRecord {
-        var lanKey =
-                proto.getLanKey().isEmpty()
-                        ? Bytes.EMPTY
-                        : WireFields.bytes(
-                                "settings.lan_key",
-                                proto.getLanKey(),
-                                Payload.FabricSettings.LAN_KEY_SIZE);
+
         return new Payload.FabricSettings(
                 WireFields.name("settings.cluster", proto.getCluster()),
                 WireFields.cidrs("settings.cluster_cidrs", proto.getClusterCidrsList()),
@@ -191,7 +183,6 @@ final class PayloadCodec {
                 WireFields.cidr("settings.fabric_cidr", proto.getFabricCidr()),
                 connectors(proto.getConnectorsList()),
                 WireFields.number("settings.mtu", proto.getMtu(), MTU_MIN, 0xffff),
-                lanKey,
                 cloud(proto),
                 new ConnectorPorts(
                         WireFields.number(
@@ -349,19 +340,18 @@ final class PayloadCodec {
         return EndpointProto.newBuilder()
                 .addAllAddresses(WireFields.addresses(endpoint.addresses()))
                 .setPort(endpoint.port())
-                .setBackend(endpoint.backend())
-                .setIncarnation(endpoint.incarnation())
+                .setCapability(endpoint.capability())
                 .build();
     }
 
     private static Payload endpoint(EndpointProto proto) throws MalformedRecord {
         var addresses = WireFields.addresses("endpoint.addresses", proto.getAddressesList());
         int port = WireFields.number("endpoint.port", proto.getPort(), 1, 0xffff);
-        var backend = WireFields.text("endpoint.backend", proto.getBackend());
-        long incarnation = WireFields.count("endpoint.incarnation", proto.getIncarnation());
+        int capability =
+                WireFields.number(
+                        "endpoint.capability", proto.getCapability(), 0, Integer.MAX_VALUE);
         return WireFields.checked(
-                "endpoint.addresses",
-                () -> new Payload.Endpoint(addresses, port, backend, incarnation));
+                "endpoint.addresses", () -> new Payload.Endpoint(addresses, port, capability));
     }
 
     private static ObservationProto observation(Payload.Observation observation) {
@@ -379,28 +369,29 @@ final class PayloadCodec {
                 proto.getBehindNat());
     }
 
-    private static HeldConnectorsProto activeConnectors(ActiveConnectors activeConnectors) {
-        return HeldConnectorsProto.newBuilder()
+    private static ActiveConnectorsProto activeConnectors(ActiveConnectors activeConnectors) {
+        return ActiveConnectorsProto.newBuilder()
                 .addAllConnectors(
                         activeConnectors.connectors().stream().map(Subject::toString).toList())
                 .build();
     }
 
-    private static Payload activeConnectors(HeldConnectorsProto proto) throws MalformedRecord {
+    private static Payload activeConnectors(ActiveConnectorsProto proto) throws MalformedRecord {
         var connectors =
-                WireFields.list("held.connectors", proto.getConnectorsList(), WireFields::subject);
-        return WireFields.checked("held.connectors", () -> new ActiveConnectors(connectors));
+                WireFields.list(
+                        "active.connectors", proto.getConnectorsList(), WireFields::subject);
+        return WireFields.checked("active.connectors", () -> new ActiveConnectors(connectors));
     }
 
-    private static MappingProto mapping(NatMapping mapping) {
-        return MappingProto.newBuilder()
+    static NatMappingProto mapping(NatMapping mapping) {
+        return NatMappingProto.newBuilder()
                 .setAddress(WireFields.string(mapping.address().bytes()))
                 .setPort(mapping.port())
                 .setVaries(mapping.varies())
                 .build();
     }
 
-    private static Payload mapping(MappingProto proto) throws MalformedRecord {
+    static NatMapping mapping(NatMappingProto proto) throws MalformedRecord {
         return new NatMapping(
                 WireFields.address("mapping.address", proto.getAddress()),
                 WireFields.number("mapping.port", proto.getPort(), 1, 0xffff),

@@ -4,32 +4,36 @@ package io.selvedge.wire;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.proto.CauseProto;
-import io.selvedge.wire.proto.DriftHealedProto;
+import io.selvedge.wire.proto.DriftRepairedProto;
 import io.selvedge.wire.proto.FaultProto;
 import io.selvedge.wire.proto.GapProto;
+import io.selvedge.wire.proto.HealthProto;
 import io.selvedge.wire.proto.HlcProto;
 import io.selvedge.wire.proto.InventoryProto;
 import io.selvedge.wire.proto.PlanChangedProto;
-import io.selvedge.wire.proto.RecordRefusedProto;
-import io.selvedge.wire.proto.ReportedProto;
+import io.selvedge.wire.proto.RecordRejectedProto;
 import io.selvedge.wire.proto.StartedProto;
+import io.selvedge.wire.proto.TimestampedReportProto;
 import io.selvedge.wire.proto.TunnelProto;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 
 /** Encodes and decodes reports in the format used on disk and on the wire. */
 public final class ReportCodec {
     // The wire number of a constant is its ordinal plus 1, so new constants must be appended.
     private static final List<Report.Stage> STAGES = List.of(Report.Stage.values());
-    private static final List<Report.Way> PATHS = List.of(Report.Way.values());
+    private static final List<Report.PathKind> PATHS = List.of(Report.PathKind.values());
     private static final List<Report.Gap.LossCause> GAP_REASONS =
             List.of(Report.Gap.LossCause.values());
+    private static final List<HealthChange.Level> LEVELS = List.of(HealthChange.Level.values());
 
     private ReportCodec() {}
 
@@ -46,7 +50,7 @@ public final class ReportCodec {
      */
     public static TimestampedReport decode(Bytes bytes) throws MalformedRecord {
         try {
-            var proto = ReportedProto.parseFrom(bytes.toArray());
+            var proto = TimestampedReportProto.parseFrom(bytes.toArray());
             return new TimestampedReport(
                     WireFields.checked("reported.at", () -> Instant.ofEpochMilli(proto.getAt())),
                     hlc("reported.hlc", proto.getHlc()),
@@ -56,9 +60,9 @@ public final class ReportCodec {
         }
     }
 
-    private static ReportedProto proto(TimestampedReport reported) {
+    private static TimestampedReportProto proto(TimestampedReport reported) {
         var proto =
-                ReportedProto.newBuilder()
+                TimestampedReportProto.newBuilder()
                         .setAt(reported.at().toEpochMilli())
                         .setHlc(hlc(reported.hlc()));
         switch (reported.report()) {
@@ -75,7 +79,7 @@ public final class ReportCodec {
                             TunnelProto.newBuilder()
                                     .setPeer(peer.toString())
                                     .setStage(STAGES.indexOf(stage) + 1)
-                                    .setWay(PATHS.indexOf(path) + 1)
+                                    .setPathKind(PATHS.indexOf(path) + 1)
                                     .setCause(cause(cause)));
             case Report.Inventory(var after, var peers, boolean open) ->
                     proto.setInventory(
@@ -83,46 +87,54 @@ public final class ReportCodec {
                                     .setAfter(after == null ? "" : after.toString())
                                     .addAllPeers(peers.stream().map(Subject::toString).toList())
                                     .setOpen(open));
-            case Report.RecordRefused(var from, int times, var cause) ->
-                    proto.setRecordRefused(
-                            RecordRefusedProto.newBuilder()
+            case Report.RecordRejected(var from, int times, var cause) ->
+                    proto.setRecordRejected(
+                            RecordRejectedProto.newBuilder()
                                     .setFrom(from)
                                     .setTimes(times)
                                     .setCause(cause(cause)));
-            case Report.DriftHealed(var driver, int operations, var cause) ->
-                    proto.setDriftHealed(
-                            DriftHealedProto.newBuilder()
+            case Report.DriftRepaired(var driver, int operations, var cause) ->
+                    proto.setDriftRepaired(
+                            DriftRepairedProto.newBuilder()
                                     .setDriver(driver)
                                     .setOperations(operations)
                                     .setCause(cause(cause)));
             case Report.Fault(var part, boolean resolved, var cause) ->
                     proto.setFault(
                             FaultProto.newBuilder()
-                                    .setPart(part)
+                                    .setComponent(part)
                                     .setResolved(resolved)
                                     .setCause(cause(cause)));
             case Report.Gap(var reason, long numbers, var since) ->
                     proto.setGap(
                             GapProto.newBuilder()
-                                    .setWhy(GAP_REASONS.indexOf(reason) + 1)
+                                    .setReason(GAP_REASONS.indexOf(reason) + 1)
                                     .setNumbers(numbers)
                                     .setSince(hlc(since)));
+            case Report.Health(var peer, var change) ->
+                    proto.setHealth(
+                            HealthProto.newBuilder()
+                                    .setPeer(Objects.toString(peer, ""))
+                                    .setLevel(LEVELS.indexOf(change.level()) + 1)
+                                    .setAgeMillis(change.ageMillis())
+                                    .setCause(change.cause()));
             case Report.Unknown _ ->
                     throw new AssertionError("unknown reports are already encoded");
         }
         return proto.build();
     }
 
-    private static Report report(ReportedProto proto, Bytes raw) throws MalformedRecord {
+    private static Report report(TimestampedReportProto proto, Bytes raw) throws MalformedRecord {
         return switch (proto.getReportCase()) {
             case STARTED -> new Report.Started(cause(proto.getStarted().getCause()));
             case PLAN_CHANGED -> planChanged(proto.getPlanChanged());
             case TUNNEL -> tunnel(proto.getTunnel(), raw);
             case INVENTORY -> inventory(proto.getInventory());
-            case RECORD_REFUSED -> recordRefused(proto.getRecordRefused());
-            case DRIFT_HEALED -> driftHealed(proto.getDriftHealed());
+            case RECORD_REJECTED -> recordRejected(proto.getRecordRejected());
+            case DRIFT_REPAIRED -> driftRepaired(proto.getDriftRepaired());
             case GAP -> gap(proto.getGap());
             case FAULT -> fault(proto.getFault());
+            case HEALTH -> health(proto.getHealth(), raw);
             case REPORT_NOT_SET -> new Report.Unknown(raw);
         };
     }
@@ -141,15 +153,28 @@ public final class ReportCodec {
     private static Report tunnel(TunnelProto proto, Bytes raw) throws MalformedRecord {
         boolean known =
                 WireFields.number("stage", proto.getStage(), 1, Integer.MAX_VALUE) <= STAGES.size()
-                        && WireFields.number("way", proto.getWay(), 1, Integer.MAX_VALUE)
+                        && WireFields.number("path_kind", proto.getPathKind(), 1, Integer.MAX_VALUE)
                                 <= PATHS.size();
         return known
                 ? new Report.Tunnel(
                         WireFields.subject("peer", proto.getPeer()),
                         STAGES.get(proto.getStage() - 1),
-                        PATHS.get(proto.getWay() - 1),
+                        PATHS.get(proto.getPathKind() - 1),
                         cause(proto.getCause()))
                 : new Report.Unknown(raw);
+    }
+
+    private static Report health(HealthProto proto, Bytes raw) throws MalformedRecord {
+
+        int level = WireFields.number("level", proto.getLevel(), 1, Integer.MAX_VALUE);
+        return level > LEVELS.size()
+                ? new Report.Unknown(raw)
+                : new Report.Health(
+                        proto.getPeer().isEmpty()
+                                ? null
+                                : WireFields.subject("peer", proto.getPeer()),
+                        new HealthChange(
+                                LEVELS.get(level - 1), proto.getAgeMillis(), proto.getCause()));
     }
 
     private static Report inventory(InventoryProto proto) throws MalformedRecord {
@@ -160,28 +185,28 @@ public final class ReportCodec {
                 "inventory", () -> new Report.Inventory(after, peers, proto.getOpen()));
     }
 
-    private static Report recordRefused(RecordRefusedProto proto) throws MalformedRecord {
+    private static Report recordRejected(RecordRejectedProto proto) throws MalformedRecord {
         var cause = cause(proto.getCause());
         return WireFields.checked(
-                "record_refused",
-                () -> new Report.RecordRefused(proto.getFrom(), proto.getTimes(), cause));
+                "record_rejected",
+                () -> new Report.RecordRejected(proto.getFrom(), proto.getTimes(), cause));
     }
 
-    private static Report driftHealed(DriftHealedProto proto) throws MalformedRecord {
+    private static Report driftRepaired(DriftRepairedProto proto) throws MalformedRecord {
         var cause = cause(proto.getCause());
         return WireFields.checked(
-                "drift_healed",
-                () -> new Report.DriftHealed(proto.getDriver(), proto.getOperations(), cause));
+                "drift_repaired",
+                () -> new Report.DriftRepaired(proto.getDriver(), proto.getOperations(), cause));
     }
 
     private static Report fault(FaultProto proto) throws MalformedRecord {
         var cause = cause(proto.getCause());
         return WireFields.checked(
-                "fault", () -> new Report.Fault(proto.getPart(), proto.getResolved(), cause));
+                "fault", () -> new Report.Fault(proto.getComponent(), proto.getResolved(), cause));
     }
 
     private static Report gap(GapProto proto) throws MalformedRecord {
-        int reason = WireFields.number("gap.why", proto.getWhy(), 1, GAP_REASONS.size());
+        int reason = WireFields.number("gap.reason", proto.getReason(), 1, GAP_REASONS.size());
         var since = hlc("gap.since", proto.getSince());
         return WireFields.checked(
                 "gap",
@@ -189,12 +214,19 @@ public final class ReportCodec {
     }
 
     private static CauseProto cause(ReportCause cause) {
-        return CauseProto.newBuilder().setRule(cause.rule()).addAllRecords(cause.records()).build();
+        return CauseProto.newBuilder()
+                .setRule(cause.rule())
+                .addAllRecords(cause.records())
+                .setPreexisting(cause.preexisting())
+                .build();
     }
 
     private static ReportCause cause(CauseProto proto) throws MalformedRecord {
         return WireFields.checked(
-                "cause", () -> new ReportCause(proto.getRule(), proto.getRecordsList()));
+                "cause",
+                () ->
+                        new ReportCause(
+                                proto.getRule(), proto.getRecordsList(), proto.getPreexisting()));
     }
 
     static HlcProto hlc(HybridTimestamp hlc) {

@@ -8,7 +8,6 @@ import io.selvedge.model.IpFamily;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.LocalPods.Claim;
 import io.selvedge.model.PeerLatencies;
-import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Condition;
@@ -21,9 +20,9 @@ import io.selvedge.model.ServiceSpec.Port;
 import io.selvedge.model.ServiceSpec.TopologyLevel;
 import io.selvedge.model.Subject;
 import io.selvedge.wire.proto.ClusterSetExportProto;
-import io.selvedge.wire.proto.LinksProto;
 import io.selvedge.wire.proto.LocalPodProto;
 import io.selvedge.wire.proto.LocalPodsProto;
+import io.selvedge.wire.proto.PeerLatenciesProto;
 import io.selvedge.wire.proto.ServicePodProto;
 import io.selvedge.wire.proto.ServicePortProto;
 import io.selvedge.wire.proto.ServiceSpecProto;
@@ -67,7 +66,7 @@ final class ServiceCodec {
                         .setDistribution(service.distribution().toString())
                         .setInternalLocal(options.internalLocal())
                         .setExternalLocal(options.externalLocal())
-                        .setUnreadyServe(options.unreadyServe())
+                        .setPublishNotReady(options.publishNotReady())
                         .setExternalName(options.externalName())
                         .setGlobal(options.global())
                         .setOtherProxy(options.otherProxy())
@@ -83,7 +82,7 @@ final class ServiceCodec {
         service.ports().forEach(port -> proto.addPorts(port(port)));
         service.pods().forEach(pod -> proto.addPods(pod(pod)));
         options.selector().forEach((label, value) -> proto.addSelector(label).addSelector(value));
-        options.nearness().forEach(step -> proto.addNearness(step.toString()));
+        options.topologyLevels().forEach(step -> proto.addTopologyLevels(step.toString()));
         if (options.export() != null) {
             proto.setExport(export(options.export()));
         }
@@ -115,18 +114,18 @@ final class ServiceCodec {
                         "service.selector",
                         WireFields.list(
                                 "service.selector", proto.getSelectorList(), WireFields::text));
-        var nearness = new ArrayList<TopologyLevel>();
-        for (var step : proto.getNearnessList()) {
+        var topologyLevels = new ArrayList<TopologyLevel>();
+        for (var step : proto.getTopologyLevelsList()) {
             Stream.of(TopologyLevel.values())
                     .filter(known -> known.toString().equals(step))
-                    .forEach(nearness::add);
+                    .forEach(topologyLevels::add);
         }
         return new Options(
                 selector,
-                nearness,
+                topologyLevels,
                 proto.getInternalLocal(),
                 proto.getExternalLocal(),
-                proto.getUnreadyServe(),
+                proto.getPublishNotReady(),
                 WireFields.text("service.external_name", proto.getExternalName()),
                 proto.getGlobal(),
                 proto.getOtherProxy(),
@@ -217,7 +216,7 @@ final class ServiceCodec {
     }
 
     private static ServicePodProto pod(Pod pod) {
-        var traits = pod.traits();
+        var attributes = pod.attributes();
         var proto =
                 ServicePodProto.newBuilder()
                         .setNode(Objects.toString(pod.node(), ""))
@@ -227,13 +226,14 @@ final class ServiceCodec {
                                         pod.address() == null
                                                 ? Bytes.EMPTY
                                                 : pod.address().bytes()))
-                        .setCondition(CONDITIONS.indexOf(traits.condition()))
-                        .setZone(traits.zone())
-                        .setHostname(traits.hostname())
-                        .addAllForNodes(traits.forNodes())
-                        .addAllForZones(traits.forZones());
-        traits.flags().forEach(flag -> proto.addFlags(FLAGS.indexOf(flag)));
-        traits.targets()
+                        .setCondition(CONDITIONS.indexOf(attributes.condition()))
+                        .setZone(attributes.zone())
+                        .setHostname(attributes.hostname())
+                        .addAllForNodes(attributes.forNodes())
+                        .addAllForZones(attributes.forZones());
+        attributes.flags().forEach(flag -> proto.addFlags(FLAGS.indexOf(flag)));
+        attributes
+                .targets()
                 .forEach((name, port) ->
                         proto.addTargets(
                                 ServicePortProto.newBuilder().setName(name).setTargetPort(port)));
@@ -278,7 +278,7 @@ final class ServiceCodec {
     }
 
     static LocalPodsProto pods(LocalPods pods) {
-        var proto = LocalPodsProto.newBuilder().setUnheard(pods.unheard());
+        var proto = LocalPodsProto.newBuilder().setDisconnected(pods.disconnected());
         for (var entry : pods.entries()) {
             proto.addEntries(
                     LocalPodProto.newBuilder()
@@ -286,8 +286,6 @@ final class ServiceCodec {
                             .setPod(entry.pod())
                             .setAddress(WireFields.string(entry.address().bytes()))
                             .setClaim(CLAIMS.indexOf(entry.claim()))
-                            .setBasisEpoch(entry.basis().epoch())
-                            .setBasisSequence(entry.basis().sequence())
                             .setSince(entry.since())
                             .setListed(entry.listed()));
         }
@@ -297,7 +295,7 @@ final class ServiceCodec {
     static LocalPods pods(LocalPodsProto proto) throws MalformedRecord {
         return new LocalPods(
                 WireFields.set("pods.entries", proto.getEntriesList(), (_, one) -> entry(one)),
-                proto.getUnheard());
+                proto.getDisconnected());
     }
 
     private static LocalPods.Entry entry(LocalPodProto proto) throws MalformedRecord {
@@ -306,15 +304,12 @@ final class ServiceCodec {
                 WireFields.name("pods.pod", proto.getPod()),
                 WireFields.address("pods.address", proto.getAddress()),
                 byNumber(CLAIMS, proto.getClaim(), Claim.RUNNING),
-                new RecordVersion(
-                        WireFields.count("pods.basis_epoch", proto.getBasisEpoch()),
-                        WireFields.count("pods.basis_sequence", proto.getBasisSequence())),
                 Math.min(WireFields.count("pods.since", proto.getSince()), 1L << 40),
                 proto.getListed());
     }
 
-    static LinksProto latencies(PeerLatencies latencies) {
-        var proto = LinksProto.newBuilder();
+    static PeerLatenciesProto latencies(PeerLatencies latencies) {
+        var proto = PeerLatenciesProto.newBuilder();
         latencies
                 .distances()
                 .forEach(
@@ -322,18 +317,18 @@ final class ServiceCodec {
         return proto.build();
     }
 
-    static PeerLatencies latencies(LinksProto proto) throws MalformedRecord {
+    static PeerLatencies latencies(PeerLatenciesProto proto) throws MalformedRecord {
         WireFields.number(
-                "links.distances",
+                "latencies.distances",
                 proto.getDistancesCount(),
                 proto.getPeersCount(),
                 proto.getPeersCount());
         var distances = new TreeMap<Subject, Integer>();
         for (int i = 0; i < proto.getPeersCount(); i++) {
             distances.put(
-                    WireFields.subject("links.peers", proto.getPeers(i)),
+                    WireFields.subject("latencies.peers", proto.getPeers(i)),
                     WireFields.number(
-                            "links.distances",
+                            "latencies.distances",
                             proto.getDistances(i),
                             0,
                             PeerLatencies.DISTANCE_MAX));

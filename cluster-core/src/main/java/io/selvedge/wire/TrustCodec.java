@@ -9,11 +9,11 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.wire.proto.AuthorityProto;
-import io.selvedge.wire.proto.EverythingProto;
 import io.selvedge.wire.proto.RevocationProto;
 import io.selvedge.wire.proto.RosterProto;
 import io.selvedge.wire.proto.SitesProto;
 import io.selvedge.wire.proto.TrustBundleProto;
+import io.selvedge.wire.proto.UnconstrainedProto;
 
 /** Encodes and decodes the record payloads for trust bundles, revocations and rosters. */
 final class TrustCodec {
@@ -24,8 +24,11 @@ final class TrustCodec {
                 RevocationProto.newBuilder()
                         .setRevoked(WireFields.string(revocation.revoked().bytes()))
                         .setReason(revocation.reason());
-        if (revocation.holder() instanceof Payload.Revocation.Holder(var node, var address)) {
-            proto.setNode(node.toString()).setFabricAddress(WireFields.string(address.bytes()));
+        if (revocation.holder()
+                instanceof Payload.Revocation.Holder(var node, var name, var address)) {
+            proto.setNode(node.toString())
+                    .setName(name)
+                    .setFabricAddress(WireFields.string(address.bytes()));
         }
         return proto.build();
     }
@@ -38,6 +41,7 @@ final class TrustCodec {
                         ? null
                         : new Payload.Revocation.Holder(
                                 WireFields.subject("revocation.node", proto.getNode()),
+                                WireFields.name("revocation.name", proto.getName()),
                                 WireFields.address(
                                         "revocation.fabric_address", proto.getFabricAddress())));
     }
@@ -62,7 +66,7 @@ final class TrustCodec {
         var proto = AuthorityProto.newBuilder().setKey(WireFields.string(authority.key().bytes()));
         switch (authority.limits()) {
             case AuthorityConstraints.Unconstrained() ->
-                    proto.setEverything(EverythingProto.getDefaultInstance());
+                    proto.setUnconstrained(UnconstrainedProto.getDefaultInstance());
             case AuthorityConstraints.OfSites(var sites, var podCidrs, var fabricCidr) ->
                     proto.setOfSites(
                             SitesProto.newBuilder()
@@ -84,7 +88,7 @@ final class TrustCodec {
      */
     private static AuthorityConstraints limits(AuthorityProto proto) throws MalformedRecord {
         return switch (proto.getLimitsCase()) {
-            case EVERYTHING -> new AuthorityConstraints.Unconstrained();
+            case UNCONSTRAINED -> new AuthorityConstraints.Unconstrained();
             case OF_SITES -> sites(proto.getOfSites());
             case LIMITS_NOT_SET ->
                     throw new MalformedRecord(

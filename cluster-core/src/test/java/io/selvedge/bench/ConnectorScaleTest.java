@@ -42,6 +42,7 @@ class ConnectorScaleTest {
             new CloudNetwork(
                     CloudNetwork.Cni.FLANNEL,
                     new TreeSet<>(List.of(Cidr.parse("10.0.0.0/24"))),
+                    new TreeMap<>(),
                     new TreeMap<>());
 
     @Test

@@ -5,6 +5,8 @@ package io.selvedge.bench;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
@@ -16,6 +18,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.trust.View;
+import io.selvedge.testing.TestPayloads;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -145,8 +148,9 @@ final class LargeFabric {
                         Cidr.parse("100.64.0.0/10"),
                         new TreeMap<>(Map.of(subject(0), List.of(address(0xc0a80000)))),
                         1400,
-                        Bytes.EMPTY,
-                        cloud),
+                        cloud,
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT),
                 1);
     }
 
@@ -155,7 +159,7 @@ final class LargeFabric {
         var scope = new Scope.OfNode(node);
         var role = number == 0 ? List.of(Role.CLOUD, Role.CONNECTOR) : List.of(Role.EDGE);
         var grant =
-                new Payload.NodeGrant(
+                TestPayloads.grant(
                         "node" + number,
                         new TreeSet<>(role),
                         number == 0 ? "cloud" : "site-" + (number - 1) / 10,
@@ -180,7 +184,7 @@ final class LargeFabric {
                 subject(number),
                 key(number),
                 new Scope.OfNode(subject(number)),
-                new Payload.Endpoint(addresses, 500, "userspace", 1),
+                new Payload.Endpoint(addresses, 500, 1),
                 version);
     }
 

@@ -19,6 +19,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Role;
+import io.selvedge.testing.TestPayloads;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -173,7 +174,7 @@ class ClusterConfigTest {
     }
 
     private static NodeGrant grant(Role role, String site) {
-        return new NodeGrant(
+        return TestPayloads.grant(
                 "node",
                 new TreeSet<>(List.of(role)),
                 site,

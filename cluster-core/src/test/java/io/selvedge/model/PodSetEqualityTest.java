@@ -49,8 +49,8 @@ class PodSetEqualityTest {
                                                                         "till-0",
                                                                         ADDRESS,
                                                                         claim,
-                                                                        new RecordVersion(1, 1),
-                                                                        0))),
+                                                                        0,
+                                                                        false))),
                                                 false))
                                 .toList())
                 .satisfies(PodSetEqualityTest::assertAllDistinct);

@@ -28,6 +28,7 @@ import io.selvedge.plan.FilterResource.OverlaySender;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import io.selvedge.replication.trust.View;
+import io.selvedge.testing.TestPayloads;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -177,7 +178,13 @@ class ClusterSetPlannerTest {
             for (boolean active : List.of(false, true)) {
                 var membership =
                         new ClusterMembership(
-                                HOST.keys().name(), HOST.keys().root().key(), active, remote);
+                                HOST.keys().name(),
+                                HOST.keys().root().key(),
+                                active,
+                                remote,
+                                new TreeSet<>(),
+                                new TreeSet<>(),
+                                0);
                 var view =
                         cluster.standalone()
                                 .with(
@@ -292,7 +299,7 @@ class ClusterSetPlannerTest {
     void removedClusterStaysUnreachableAndLosesAllRights() {
         var old = FLANNEL.admission();
         var removed =
-                new ClusterAdmission(
+                TestPayloads.admission(
                         old.name(),
                         old.root(),
                         old.podCidrs(),

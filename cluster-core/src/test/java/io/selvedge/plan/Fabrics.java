@@ -5,6 +5,7 @@ package io.selvedge.plan;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
@@ -16,6 +17,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.trust.View;
+import io.selvedge.testing.TestPayloads;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -143,9 +145,9 @@ public final class Fabrics {
                 original.fabricCidr(),
                 original.connectors(),
                 original.mtu(),
-                original.lanKey(),
                 original.cloud(),
-                new ConnectorPorts(original.ports().udp(), original.ports().tcp(), true));
+                new ConnectorPorts(original.ports().udp(), original.ports().tcp(), true),
+                FabricDns.DEFAULT);
     }
 
     /**
@@ -168,10 +170,10 @@ public final class Fabrics {
                                                 original.fabricCidr(),
                                                 connectors,
                                                 original.mtu(),
-                                                original.lanKey(),
                                                 original.cloud(),
                                                 new ConnectorPorts(
-                                                        0, 443, original.ports().workers()));
+                                                        0, 443, original.ports().workers()),
+                                                FabricDns.DEFAULT);
                                     }
                                     default -> record.payload();
                                 }))
@@ -187,7 +189,7 @@ public final class Fabrics {
                                         && record.header().subject().equals(subject(number))
                                 ? new DecodedRecord(
                                         record.header(),
-                                        new Payload.NodeGrant(
+                                        TestPayloads.grant(
                                                 original.name(),
                                                 new TreeSet<>(roles),
                                                 original.site(),
@@ -223,7 +225,7 @@ public final class Fabrics {
                 new Subject("beijing", "fabric"),
                 AUTHORITY,
                 new Scope.Fabric(),
-                new Payload.FabricSettings(
+                TestPayloads.settings(
                         "beijing",
                         new TreeSet<>(List.of(Cidr.parse("10.244.0.0/16"))),
                         new TreeSet<>(List.of(Cidr.parse("10.96.0.0/16"))),
@@ -247,7 +249,7 @@ public final class Fabrics {
                 subject(number),
                 AUTHORITY,
                 new Scope.OfNode(subject(number)),
-                new Payload.NodeGrant(
+                TestPayloads.grant(
                         "node" + number,
                         new TreeSet<>(
                                 connector
@@ -267,7 +269,7 @@ public final class Fabrics {
                 subject(number),
                 key(number),
                 new Scope.OfNode(subject(number)),
-                new Payload.Endpoint(List.of(underlay(number)), 500, "userspace", 1));
+                new Payload.Endpoint(List.of(underlay(number)), 500, 1));
         if (!connector) {
             publish(
                     subject(number),

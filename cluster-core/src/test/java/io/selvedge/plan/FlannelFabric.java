@@ -7,6 +7,8 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Role;
@@ -60,7 +62,12 @@ public final class FlannelFabric {
     }
 
     static View view(int edges, Cni cni) {
-        var cloud = new CloudNetwork(cni, Cidr.merged(List.of(pods(0), pods(1))), new TreeMap<>());
+        var cloud =
+                new CloudNetwork(
+                        cni,
+                        Cidr.merged(List.of(pods(0), pods(1))),
+                        new TreeMap<>(),
+                        new TreeMap<>());
         var settings =
                 new Payload.FabricSettings(
                         "beijing",
@@ -70,8 +77,9 @@ public final class FlannelFabric {
                         new TreeMap<>(
                                 Map.of(Fabrics.subject(0), List.of(IpAddress.parse("192.0.2.1")))),
                         1400,
-                        Bytes.EMPTY,
-                        cloud);
+                        cloud,
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT);
         var all =
                 new ArrayList<>(
                         List.of(

@@ -8,6 +8,8 @@ import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
@@ -17,6 +19,7 @@ import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.trust.View;
+import io.selvedge.testing.TestPayloads;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -97,8 +100,9 @@ class IncrementalPlannerProperties {
                                         settings.fabricCidr(),
                                         settings.connectors(),
                                         settings.mtu(),
-                                        settings.lanKey(),
-                                        new CloudNetwork(cni, pods, hosts)))
+                                        new CloudNetwork(cni, pods, hosts, new TreeMap<>()),
+                                        ConnectorPorts.DEFAULT,
+                                        FabricDns.DEFAULT))
                         : each);
         var edge = Fabrics.subject(4);
         records.add(
@@ -286,7 +290,7 @@ class IncrementalPlannerProperties {
             case Payload.FabricSettings current ->
                     new DecodedRecord(
                             record.header(),
-                            new Payload.FabricSettings(
+                            TestPayloads.settings(
                                     current.cluster(),
                                     current.clusterCidrs(),
                                     current.serviceCidrs(),
@@ -302,7 +306,7 @@ class IncrementalPlannerProperties {
                     when record.header().subject().equals(Fabrics.subject(1)) ->
                     new DecodedRecord(
                             record.header(),
-                            new Payload.NodeGrant(
+                            TestPayloads.grant(
                                     current.name(),
                                     new TreeSet<>(List.of(Role.CLOUD, Role.CONNECTOR)),
                                     current.site(),

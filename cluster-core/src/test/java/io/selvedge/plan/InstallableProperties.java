@@ -13,6 +13,7 @@ import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpResource.Rule;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.testing.TestPayloads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -187,7 +188,7 @@ class InstallableProperties {
     }
 
     private static Payload settings(Payload.FabricSettings settings, Cidr addresses) {
-        return new Payload.FabricSettings(
+        return TestPayloads.settings(
                 settings.cluster(),
                 new TreeSet<>(CLUSTERS),
                 settings.serviceCidrs(),
@@ -203,7 +204,7 @@ class InstallableProperties {
             var whole = CLUSTERS.get(cluster);
             cidrs.add(whole.block(whole.isV6() ? 64 : 24, 1 + number));
         }
-        return new Payload.NodeGrant(
+        return TestPayloads.grant(
                 grant.name(),
                 grant.roles(),
                 grant.site(),

@@ -3,7 +3,6 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.AddressTranslation;
-import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
@@ -11,7 +10,9 @@ import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterMembership;
 import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.ExportedEdge;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
@@ -24,6 +25,7 @@ import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import io.selvedge.testing.TestCluster;
 import io.selvedge.testing.TestKeys;
+import io.selvedge.testing.TestPayloads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -114,7 +116,7 @@ public record OverlayCluster(
 
     public ClusterAdmission admission() {
         var base = keys.admission("all");
-        return new ClusterAdmission(
+        return TestPayloads.admission(
                         base.name(),
                         base.root(),
                         ranges(),
@@ -142,8 +144,13 @@ public record OverlayCluster(
                         fabric,
                         connectors,
                         1400,
-                        Bytes.EMPTY,
-                        new CloudNetwork(cni, podsOf(CONNECTOR, AGENT, STANDBY), new TreeMap<>()));
+                        new CloudNetwork(
+                                cni,
+                                podsOf(CONNECTOR, AGENT, STANDBY),
+                                new TreeMap<>(),
+                                new TreeMap<>()),
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT);
         var records = new ArrayList<SignedRecord>();
         records.add(keys.bundle(1, keys.authority()));
         records.add(
@@ -169,7 +176,15 @@ public record OverlayCluster(
 
     /** Returns the view of this cluster's nodes after the given members have joined the host. */
     public View joined(List<OverlayCluster> members) {
-        var membership = new ClusterMembership(HOST.keys.name(), HOST.keys.root().key(), true);
+        var membership =
+                new ClusterMembership(
+                        HOST.keys.name(),
+                        HOST.keys.root().key(),
+                        true,
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        0);
         var view =
                 standalone()
                         .with(
@@ -204,7 +219,7 @@ public record OverlayCluster(
     public SignedRecord export(int connector, ExportedEdge edge) {
         return signer(connector)
                 .sign(
-                        ExportedEdge.subject(keys.name(), edge.namespace(), edge.name()),
+                        ExportedEdge.subject(keys.name(), edge.name()),
                         new Scope.OfExports(keys.name()),
                         VERSION,
                         edge);
@@ -251,7 +266,7 @@ public record OverlayCluster(
                     default -> List.of(Role.EDGE);
                 };
         var grant =
-                new Payload.NodeGrant(
+                TestPayloads.grant(
                         NAMES.get(node),
                         new TreeSet<>(roles),
                         NAMES.get(node),

@@ -4,6 +4,8 @@ package io.selvedge.plan;
 
 import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.Endpoint;
@@ -124,8 +126,9 @@ public final class RandomRecordChanges {
                             current.fabricCidr(),
                             current.connectors(),
                             1_300 + random.nextInt(100),
-                            current.lanKey(),
-                            current.cloud());
+                            current.cloud(),
+                            ConnectorPorts.DEFAULT,
+                            FabricDns.DEFAULT);
             case NodeGrant current -> random.nextInt(6) == 0 ? current : changed(current);
             case ActiveConnectors _ -> new ActiveConnectors(List.of(Fabrics.subject(anyNode())));
             case Community current when random.nextInt(4) == 0 -> current;
@@ -136,8 +139,7 @@ public final class RandomRecordChanges {
                     new Endpoint(
                             List.of(Fabrics.underlay(100 + anyNode())),
                             current.port(),
-                            current.backend(),
-                            current.incarnation());
+                            current.capability());
             case Observation current ->
                     new Observation(current.address(), current.port(), random.nextBoolean());
             default -> payload;

@@ -76,9 +76,7 @@ class RemoteEdgePlannerTest {
         for (int node : List.of(CONNECTOR, OTHER_EDGE, OverlayCluster.AGENT)) {
             assertThat(HOST.plan(node, view).clusterPaths().edges()).isEmpty();
         }
-        var unlisted =
-                new ExportedEdge(
-                        "default", "edge2", FLANNEL.ikeKey(EDGE), List.of(), 0, REMOTE_NAT);
+        var unlisted = new ExportedEdge("edge2", FLANNEL.ikeKey(EDGE), List.of(), 0, REMOTE_NAT);
         assertThat(plan(unlisted).clusterPaths().edges()).isEmpty();
     }
 
@@ -182,11 +180,11 @@ class RemoteEdgePlannerTest {
 
     private static ExportedEdge at(String... addresses) {
         var parsed = Stream.of(addresses).map(IpAddress::parse).toList();
-        return new ExportedEdge("default", "edge1", FLANNEL.ikeKey(EDGE), parsed, 0, null);
+        return new ExportedEdge("edge1", FLANNEL.ikeKey(EDGE), parsed, 0, null);
     }
 
     private static ExportedEdge behindNat(OverlayCluster cluster, NatMapping mapping) {
-        return new ExportedEdge("default", "edge1", cluster.ikeKey(EDGE), List.of(), 0, mapping);
+        return new ExportedEdge("edge1", cluster.ikeKey(EDGE), List.of(), 0, mapping);
     }
 
     private static NatMapping mapping(String address, boolean varies) {

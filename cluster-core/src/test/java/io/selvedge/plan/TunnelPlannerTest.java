@@ -4,6 +4,7 @@ package io.selvedge.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.Payload;
 import io.selvedge.replication.record.DecodedRecord;
 import java.util.List;
@@ -39,9 +40,9 @@ class TunnelPlannerTest {
                                 settings.fabricCidr(),
                                 new TreeMap<>(Map.of(Fabrics.subject(0), List.of())),
                                 settings.mtu(),
-                                settings.lanKey(),
                                 settings.cloud(),
-                                settings.ports()))
+                                settings.ports(),
+                                FabricDns.DEFAULT))
                 : record;
     }
 }

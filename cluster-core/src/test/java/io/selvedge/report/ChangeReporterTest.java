@@ -161,21 +161,20 @@ class ChangeReporterTest {
     }
 
     @Test
-    void reportsHealthWithCurrentPathAndRepeatsItAfterLoss() {
+    void reportsHealthAndRepeatsItAfterLoss() {
         var peer = Fabrics.subject(2);
         var down = new HealthChange(HealthChange.Level.DOWN, 3_000, "dropped");
         reporter.planned(plan);
         observe(PeerPath.PathType.RELAY);
 
         assertThat(reporter.onHealthChanged(peer, down))
-                .containsExactly(
-                        new Report.Tunnel(peer, Stage.RELAYED, Report.Way.RELAY, down.toCause()));
-        assertThat(reporter.onHealthChanged(null, down)).containsExactly(down.toNodeReport());
+                .containsExactly(new Report.Health(peer, down));
+        assertThat(reporter.onHealthChanged(null, down))
+                .containsExactly(new Report.Health(null, down));
         assertThat(reporter.delivered(false))
                 .contains(
-                        down.repeated().toNodeReport(),
-                        new Report.Tunnel(
-                                peer, Stage.RELAYED, Report.Way.RELAY, down.repeated().toCause()));
+                        new Report.Health(null, down.repeated()),
+                        new Report.Health(peer, down.repeated()));
         reporter.planned(plan(Map.of()));
         assertThat(reporter.onHealthChanged(peer, down)).isEmpty();
     }
@@ -248,10 +247,10 @@ class ChangeReporterTest {
 
     private static String format(Report.Tunnel tunnel) {
         assertThat(tunnel.peer()).isEqualTo(Fabrics.subject(2));
-        var rule = tunnel.cause().rule();
+        var rule = (tunnel.cause().preexisting() ? "as found: " : "") + tunnel.cause().rule();
         assertThat(rule).contains("; community line;");
         return "%s %s %s"
-                .formatted(tunnel.stage(), tunnel.way(), rule.substring(0, rule.indexOf(';')));
+                .formatted(tunnel.stage(), tunnel.pathKind(), rule.substring(0, rule.indexOf(';')));
     }
 
     private IkeSa up(long id, String from) {

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Gap;
+import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.Stage;
-import io.selvedge.model.Report.Way;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
@@ -69,7 +69,7 @@ class OutboxTest {
         assertThat(reports(outbox.due(0)))
                 .singleElement()
                 .isInstanceOfSatisfying(
-                        Gap.class, gap -> assertThat(gap.why()).isEqualTo(Gap.LossCause.DISK));
+                        Gap.class, gap -> assertThat(gap.reason()).isEqualTo(Gap.LossCause.DISK));
     }
 
     @Test
@@ -255,7 +255,7 @@ class OutboxTest {
                 .isInstanceOfSatisfying(
                         Gap.class,
                         gap -> {
-                            assertThat(gap.why()).isEqualTo(Gap.LossCause.NO_ROOM);
+                            assertThat(gap.reason()).isEqualTo(Gap.LossCause.NO_ROOM);
                             assertThat(gap.since().millis())
                                     .isEqualTo(NOW.plusSeconds(1).toEpochMilli());
                             assertThat(gap.numbers()).isEqualTo(500 - (retained.size() - 1));
@@ -410,7 +410,7 @@ class OutboxTest {
                 .lines().stream()
                         .map(line -> line instanceof OutboxLine.Entry entry ? entry : null)
                         .filter(Objects::nonNull)
-                        .map(entry -> entry.what().report())
+                        .map(entry -> entry.timestamped().report())
                         .toList();
     }
 
@@ -430,14 +430,15 @@ class OutboxTest {
     }
 
     private static Report telemetry() {
-        return new Report.RecordRefused("outsider", 1, ReportCause.of("unreadable"));
+        return new Report.RecordRejected("outsider", 1, ReportCause.of("unreadable"));
     }
 
     @Test
     void tunnelReportsAreDecisionsExceptRekeys() {
         var peer = new Subject("beijing", "edge2");
         for (var stage : Stage.values()) {
-            var weight = new Report.Tunnel(peer, stage, Way.LAN, ReportCause.of("why")).weight();
+            var weight =
+                    new Report.Tunnel(peer, stage, PathKind.LAN, ReportCause.of("why")).weight();
             assertThat(weight == Report.Weight.TELEMETRY).isEqualTo(stage == Stage.REKEYED);
         }
     }

@@ -10,6 +10,7 @@ import static net.jqwik.api.Arbitraries.oneOf;
 import static net.jqwik.api.Arbitraries.strings;
 
 import io.selvedge.model.ActiveConnectors;
+import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
@@ -36,6 +37,7 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.RemoteEdgeTunnels;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import java.util.ArrayList;
@@ -182,7 +184,7 @@ public final class Arbitraries {
                 maps(subjects(), addresses().list().ofMaxSize(3)).ofMaxSize(3).map(TreeMap::new);
         return Combinators.combine(
                         names(), sets(cidrs()), sets(cidrs()), cidrs(), connectors, mtus())
-                .as(Payload.FabricSettings::new);
+                .as(TestPayloads::settings);
     }
 
     public static Arbitrary<Payload.NodeGrant> nodeGrants() {
@@ -199,7 +201,7 @@ public final class Arbitraries {
                         links,
                         identity)
                 .as((name, roles, location, fabric, pods, publics, linked, keys) ->
-                        new Payload.NodeGrant(
+                        TestPayloads.grant(
                                 name,
                                 roles,
                                 location.get(0),
@@ -220,7 +222,7 @@ public final class Arbitraries {
 
     public static Arbitrary<Payload.Endpoint> endpoints() {
         var addresses = addresses().list().ofMaxSize(Payload.Endpoint.MAX_ADDRESSES);
-        return Combinators.combine(addresses, ports(), texts(), longs().greaterOrEqual(0))
+        return Combinators.combine(addresses, ports(), integers().greaterOrEqual(0))
                 .as(Payload.Endpoint::new);
     }
 
@@ -267,7 +269,7 @@ public final class Arbitraries {
         var targets =
                 net.jqwik.api.Arbitraries.maps(texts(), ports()).ofMaxSize(2).map(TreeMap::new);
         var few = names().list().ofMaxSize(2);
-        var traits =
+        var attributes =
                 Combinators.combine(
                                 net.jqwik.api.Arbitraries.of(ServiceSpec.Condition.class),
                                 texts(),
@@ -284,7 +286,7 @@ public final class Arbitraries {
                                 subjects().injectNull(0.2),
                                 texts(),
                                 addresses().injectNull(0.2),
-                                traits)
+                                attributes)
                         .as(ServiceSpec.Pod::new);
         var flags = net.jqwik.api.Arbitraries.of(false, true);
         var options =
@@ -300,7 +302,18 @@ public final class Arbitraries {
                                 flags,
                                 texts(),
                                 flags)
-                        .as(ServiceSpec.Options::new);
+                        .as((selector, levels, internal, external, notReady, alias, global) ->
+                                new ServiceSpec.Options(
+                                        selector,
+                                        levels,
+                                        internal,
+                                        external,
+                                        notReady,
+                                        alias,
+                                        global,
+                                        false,
+                                        ServiceExposure.NONE,
+                                        null));
         return Combinators.combine(
                         names(),
                         names(),
@@ -336,7 +349,6 @@ public final class Arbitraries {
                                 names(),
                                 addresses(),
                                 net.jqwik.api.Arbitraries.of(LocalPods.Claim.class),
-                                ports().map(number -> new RecordVersion(1, number)),
                                 ports(),
                                 net.jqwik.api.Arbitraries.of(false, true))
                         .as(LocalPods.Entry::new);
@@ -353,7 +365,13 @@ public final class Arbitraries {
 
     private static Arbitrary<ClusterMembership> memberships() {
         return Combinators.combine(
-                        names(), recordKeys(), flags(), sets(cidrs()), sets(cidrs()), sets(cidrs()))
+                        names(),
+                        recordKeys(),
+                        flags(),
+                        sets(cidrs()),
+                        sets(cidrs()),
+                        sets(cidrs()),
+                        ports())
                 .as(ClusterMembership::new);
     }
 
@@ -389,7 +407,7 @@ public final class Arbitraries {
                                                 retained,
                                                 false,
                                                 0,
-                                                null)));
+                                                AddressTranslation.NONE)));
     }
 
     private static Arbitrary<ClusterProfile> profiles() {
@@ -421,7 +439,6 @@ public final class Arbitraries {
         return Combinators.combine(names(), names(), ikeKeys(), observations())
                 .as((namespace, name, key, seen) ->
                         new ExportedEdge(
-                                namespace,
                                 name,
                                 key,
                                 List.of(seen.address()),

@@ -100,7 +100,7 @@ public record TestCluster(String name, int number, List<IpFamily> families) {
         var members = new TreeMap<String, SortedSet<String>>();
         Stream.of(communities)
                 .forEach(each -> members.put(each, setOf(ClusterAdmission.CLOUD_MEMBER, "edge1")));
-        return new ClusterAdmission(
+        return TestPayloads.admission(
                 name,
                 root().key(),
                 ofFamilies(podCidr(), podCidrV6()),
@@ -173,7 +173,7 @@ public record TestCluster(String name, int number, List<IpFamily> families) {
     /** Returns the records that stay within this cluster, including its membership. */
     public List<SignedRecord> localRecords(TestCluster host, String... edgeCommunities) {
         var settings =
-                new Payload.FabricSettings(
+                TestPayloads.settings(
                         name,
                         ofFamilies(podCidr(), podCidrV6()),
                         ofFamilies(SERVICES, SERVICES_V6),
@@ -193,7 +193,14 @@ public record TestCluster(String name, int number, List<IpFamily> families) {
                                 new Subject(name, "membership"),
                                 new Scope.Fabric(),
                                 version(1),
-                                new ClusterMembership(host.name, host.root().key(), true)),
+                                new ClusterMembership(
+                                        host.name,
+                                        host.root().key(),
+                                        true,
+                                        new TreeSet<>(),
+                                        new TreeSet<>(),
+                                        new TreeSet<>(),
+                                        0)),
                 grant(0, "cloud1", setOf(Role.CLOUD, Role.CONNECTOR), setOf()),
                 grant(1, "edge1", setOf(Role.EDGE), setOf(edgeCommunities)));
     }
@@ -212,7 +219,7 @@ public record TestCluster(String name, int number, List<IpFamily> families) {
     private SignedRecord grant(
             int node, String nodeName, SortedSet<Role> roles, SortedSet<String> communities) {
         var grant =
-                new Payload.NodeGrant(
+                TestPayloads.grant(
                         nodeName,
                         roles,
                         nodeName,

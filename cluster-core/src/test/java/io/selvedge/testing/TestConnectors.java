@@ -10,7 +10,6 @@ import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Payload;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
@@ -85,7 +84,7 @@ public final class TestConnectors {
         var listed = new TreeMap<Subject, List<IpAddress>>();
         connectors.forEach(node -> listed.put(own.subject(node), List.of(own.publicAddress())));
         var settings =
-                new Payload.FabricSettings(
+                TestPayloads.settings(
                         own.name(),
                         setOf(own.podCidr()),
                         setOf(Cidr.parse("10.96.0.0/16")),
@@ -105,7 +104,14 @@ public final class TestConnectors {
                                 new Subject(own.name(), "membership"),
                                 new Scope.Fabric(),
                                 VERSION,
-                                new ClusterMembership(BEIJING.name(), BEIJING.root().key(), true)));
+                                new ClusterMembership(
+                                        BEIJING.name(),
+                                        BEIJING.root().key(),
+                                        true,
+                                        new TreeSet<>(),
+                                        new TreeSet<>(),
+                                        new TreeSet<>(),
+                                        0)));
         records.add(grant(own, 1));
         for (int node : connectors) {
             records.add(grant(own, node));
@@ -156,7 +162,7 @@ public final class TestConnectors {
         var roles =
                 new TreeSet<>(node == 1 ? List.of(Role.EDGE) : List.of(Role.CLOUD, Role.CONNECTOR));
         var grant =
-                new Payload.NodeGrant(
+                TestPayloads.grant(
                         name(node),
                         roles,
                         name(node),

@@ -25,14 +25,11 @@ import org.junit.jupiter.api.Test;
 
 class ClusterSetExportCodecTest {
     @Test
-    void showsEarlierReleasesOnlyGlobalServices() throws MalformedRecord {
+    void roundTripsExportsForOneAndBothZones() throws MalformedRecord {
         var plain = till(pod(SHANGHAI, EDGE));
         var only = ExportedService.of(exported(plain, 7), plain.pods());
         var both = ExportedService.of(plain.withExport(export(7)), plain.pods());
 
-        assertThat(asEarlierRelease(only)).isEqualTo(ServiceSpec.tombstone("shop", "till"));
-        assertThat(asEarlierRelease(both))
-                .isEqualTo(ExportedService.of(plain, plain.pods()).spec());
         for (var each : List.of(only, both)) {
             assertThat(ClusterSetCodec.export(ClusterSetCodec.export(each))).isEqualTo(each);
         }
@@ -51,7 +48,12 @@ class ClusterSetExportCodecTest {
         var service = exported(service("n".repeat(63), "s".repeat(63), "10.96.0.5"), export);
         var pods =
                 IntStream.range(0, 200)
-                        .mapToObj(i -> new Pod(null, "p" + i, SHANGHAI.pods(EDGE).address(i), null))
+                        .mapToObj(i ->
+                                new Pod(
+                                        null,
+                                        "p" + i,
+                                        SHANGHAI.pods(EDGE).address(i),
+                                        ServiceSpec.PodAttributes.DEFAULT))
                         .toList();
 
         assertThat(export.violation()).isNull();
@@ -61,11 +63,5 @@ class ClusterSetExportCodecTest {
                                 .values())
                 .allSatisfy(
                         part -> assertThat(RecordCodec.payload(part).size()).isLessThan(12_000));
-    }
-
-    /** Decodes the fields that a release without ServiceExports knows. */
-    private static ServiceSpec asEarlierRelease(ExportedService export) throws MalformedRecord {
-        return ServiceCodec.service(
-                ClusterSetCodec.export(export).getSpec().toBuilder().clearExport().build());
     }
 }

@@ -4,7 +4,6 @@ package io.selvedge.wire;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.ConnectorPorts;
@@ -28,7 +27,6 @@ class FabricDnsCodecTest {
                         Cidr.parse("100.71.0.0/16"),
                         new TreeMap<>(),
                         1400,
-                        Bytes.EMPTY,
                         CloudNetwork.NONE,
                         ConnectorPorts.DEFAULT,
                         new FabricDns(new TreeMap<>(forwards), true));

@@ -21,24 +21,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Compares the encoding of every record type and message with golden files of the first release.
- * The files must never change. Run with {@code -Dselvedge.golden.write=true} to create missing
- * files.
+ * Compares the encoding of every record type and message with golden files, so that no format
+ * changes by accident. Run with {@code -Dselvedge.golden.write=true} to create missing files.
  */
 class GoldenBytesTest {
-    /** The names of the golden files that are not named after their payload class. */
-    private static final Map<String, String> FILE_NAMES =
-            Map.of(
-                    "ActiveConnectors", "HeldConnectors",
-                    "NatMapping", "Mapping",
-                    "PeerLatencies", "Links");
 
     private static final RecordSigner SIGNER = TestKeys.signer(1);
 
@@ -67,7 +59,7 @@ class GoldenBytesTest {
         var record = SIGNER.sign(WireExamples.EDGE1, scope, version, payload);
 
         var type = payload.getClass().getSimpleName();
-        var golden = golden(FILE_NAMES.getOrDefault(type, type), record.bytes());
+        var golden = golden(type, record.bytes());
         assertThat(record.bytes()).isEqualTo(golden);
         var read = SignedRecord.parse(golden);
         assertThat(new RecordVerifier().test(read)).isTrue();

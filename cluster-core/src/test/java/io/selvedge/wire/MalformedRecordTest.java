@@ -13,7 +13,6 @@ import io.selvedge.wire.proto.AuthorityProto;
 import io.selvedge.wire.proto.CidrProto;
 import io.selvedge.wire.proto.ConnectorProto;
 import io.selvedge.wire.proto.EndpointProto;
-import io.selvedge.wire.proto.EverythingProto;
 import io.selvedge.wire.proto.FabricSettingsProto;
 import io.selvedge.wire.proto.HeaderProto;
 import io.selvedge.wire.proto.NodeGrantProto;
@@ -22,6 +21,7 @@ import io.selvedge.wire.proto.RecordBodyProto;
 import io.selvedge.wire.proto.RosterProto;
 import io.selvedge.wire.proto.SignedRecordProto;
 import io.selvedge.wire.proto.TrustBundleProto;
+import io.selvedge.wire.proto.UnconstrainedProto;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -65,7 +65,7 @@ class MalformedRecordTest {
                 Arguments.of(4, "endpoint.addresses", endpoint().addAllAddresses(nine)),
                 Arguments.of(4, "endpoint.addresses", endpoint().addAddresses(mapped)),
                 Arguments.of(4, "endpoint.addresses", endpoint().addAddresses(ByteString.EMPTY)),
-                Arguments.of(4, "endpoint.incarnation", endpoint().setIncarnation(-1)),
+                Arguments.of(4, "endpoint.capability", endpoint().setCapability(-1)),
                 Arguments.of(5, "observation.address", ObservationProto.newBuilder().setPort(1)),
                 Arguments.of(5, "observation.port", ObservationProto.newBuilder().setAddress(V4)),
                 Arguments.of(1, "settings.cluster", settings().setCluster("")),
@@ -84,8 +84,8 @@ class MalformedRecordTest {
 
     static Stream<Arguments> trust() {
         var key = ByteString.copyFrom(new byte[32]);
-        var all = EverythingProto.getDefaultInstance();
-        var one = AuthorityProto.newBuilder().setKey(key).setEverything(all).build();
+        var all = UnconstrainedProto.getDefaultInstance();
+        var one = AuthorityProto.newBuilder().setKey(key).setUnconstrained(all).build();
         var many = Stream.generate(() -> key(one)).limit(65).toList();
         var hash = ByteString.copyFrom(new byte[16]);
         return Stream.of(
@@ -99,7 +99,7 @@ class MalformedRecordTest {
                 Arguments.of(
                         7,
                         "trust.authorities.limits",
-                        bundle(one.toBuilder().clearEverything().build())),
+                        bundle(one.toBuilder().clearUnconstrained().build())),
                 Arguments.of(8, "roster.publication", roster().setPublication(0)),
                 Arguments.of(8, "roster.publication", roster().setPublication(-1)),
                 Arguments.of(8, "roster.slices", roster().setSlices(0)),

@@ -10,8 +10,9 @@ import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.TimestampedReport;
+import io.selvedge.wire.proto.HealthProto;
 import io.selvedge.wire.proto.HlcProto;
-import io.selvedge.wire.proto.ReportedProto;
+import io.selvedge.wire.proto.TimestampedReportProto;
 import io.selvedge.wire.proto.TunnelProto;
 import java.time.Instant;
 import java.util.List;
@@ -32,14 +33,24 @@ class ReportCodecTest {
 
     @Test
     void decodesUnknownStageAsUnknownReport() throws MalformedRecord {
-        var tunnel = TunnelProto.newBuilder().setPeer("beijing/edge1").setStage(9).setWay(1);
+        var tunnel = TunnelProto.newBuilder().setPeer("beijing/edge1").setStage(9).setPathKind(1);
         var bytes =
                 Bytes.of(
-                        ReportedProto.newBuilder()
+                        TimestampedReportProto.newBuilder()
                                 .setHlc(HLC)
                                 .setTunnel(tunnel)
                                 .build()
                                 .toByteArray());
+        assertThat(ReportCodec.decode(bytes).report()).isEqualTo(new Report.Unknown(bytes));
+    }
+
+    @Test
+    void decodesUnknownHealthAsUnknownReport() throws MalformedRecord {
+        var proto =
+                TimestampedReportProto.newBuilder()
+                        .setHlc(HLC)
+                        .setHealth(HealthProto.newBuilder().setLevel(5));
+        var bytes = Bytes.of(proto.build().toByteArray());
         assertThat(ReportCodec.decode(bytes).report()).isEqualTo(new Report.Unknown(bytes));
     }
 

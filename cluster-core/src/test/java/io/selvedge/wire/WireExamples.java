@@ -7,6 +7,7 @@ import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
@@ -24,6 +25,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
+import io.selvedge.testing.TestPayloads;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -33,10 +35,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/**
- * The values that the golden files encode. Each file is named after the type of its value. Never
- * change an example; add a new example instead.
- */
+/** The values that the golden files encode. Each file is named after the type of its value. */
 final class WireExamples {
     static final Subject EDGE1 = new Subject("beijing", "5f0c8d2e-edge1");
     private static final Subject CLOUD1 = new Subject("beijing", "11aa22bb-cloud1");
@@ -62,8 +61,8 @@ final class WireExamples {
                                                 "till-0",
                                                 address("10.244.1.7"),
                                                 LocalPods.Claim.GONE,
-                                                new RecordVersion(1, 3),
-                                                1_798_000_000))),
+                                                1_798_000_000,
+                                                false))),
                         true),
                 new PeerLatencies(new TreeMap<>(Map.of(EDGE1, 3))),
                 new ActiveConnectors(List.of(EDGE1)),
@@ -92,8 +91,11 @@ final class WireExamples {
                 new TreeSet<>(List.of(new ServiceSpec.Port("http", "TCP", 80, 8080, 30080))),
                 600,
                 ServiceSpec.Distribution.NEAREST,
-                new TreeSet<>(List.of(new ServiceSpec.Pod(EDGE1, "till-0", null, null))),
-                null);
+                new TreeSet<>(
+                        List.of(
+                                new ServiceSpec.Pod(
+                                        EDGE1, "till-0", null, ServiceSpec.PodAttributes.DEFAULT))),
+                ServiceSpec.Options.DEFAULT);
     }
 
     private static Payload roster() {
@@ -121,18 +123,20 @@ final class WireExamples {
 
     static Stream<Report> reports() {
         var cause =
-                new ReportCause(
+                ReportCause.of(
                         "community line-1", List.of("NodeGrant beijing/5f0c8d2e-edge1@1.42"));
         return Stream.of(
                 new Report.Started(cause),
                 new Report.PlanChanged(3, 1, cause),
-                new Report.Tunnel(CLOUD1, Report.Stage.RELAYED, Report.Way.RELAY, cause),
-                new Report.RecordRefused("100.71.0.12", 7, cause),
-                new Report.DriftHealed("nft", 2, cause),
+                new Report.Tunnel(CLOUD1, Report.Stage.RELAYED, Report.PathKind.RELAY, cause),
+                new Report.RecordRejected("100.71.0.12", 7, cause),
+                new Report.DriftRepaired("nft", 2, cause),
                 new Report.Gap(
                         Report.Gap.LossCause.NO_ROOM,
                         12,
                         new HybridTimestamp(1_772_366_400_000L, 1)),
+                new Report.Health(
+                        CLOUD1, new HealthChange(HealthChange.Level.DOWN, 3_000, "no reply")),
                 new Report.Fault("underlay", false, cause),
                 new Report.Inventory(CLOUD1, new TreeSet<>(List.of(EDGE1)), true));
     }
@@ -162,7 +166,7 @@ final class WireExamples {
     private static Payload settings() {
         var connectors = new TreeMap<Subject, List<IpAddress>>();
         connectors.put(CLOUD1, List.of(address("10.99.1.2"), address("fd00:99::2")));
-        return new Payload.FabricSettings(
+        return TestPayloads.settings(
                 "beijing",
                 cidrs("10.244.0.0/16", "fd00:244::/48"),
                 cidrs("10.96.0.0/16"),
@@ -207,8 +211,7 @@ final class WireExamples {
     }
 
     private static Payload endpoint() {
-        return new Payload.Endpoint(
-                List.of(address("10.99.2.2"), address("fd00:99:2::2")), 500, "userspace", 3);
+        return new Payload.Endpoint(List.of(address("10.99.2.2"), address("fd00:99:2::2")), 500, 3);
     }
 
     private static Payload observation() {

@@ -22,7 +22,7 @@ import org.pcollections.TreePMap;
  *
  * @param fabricCidr the range that contains all fabric addresses
  * @param addresses the fabric address of each uid
- * @param given every fabric address that was ever allocated, with the uid of its owner
+ * @param addressOwners every fabric address that was ever allocated, with the uid of its owner
  * @param pods the allocated pod CIDRs, which never overlap, with their owners
  * @param podsByUid the allocated pod CIDRs, indexed by owner
  * @param claims the intent version of the latest pod CIDR claim of each uid
@@ -32,7 +32,7 @@ import org.pcollections.TreePMap;
 public record AllocationTable(
         Cidr fabricCidr,
         PSortedMap<String, IpAddress> addresses,
-        PSortedMap<IpAddress, String> given,
+        PSortedMap<IpAddress, String> addressOwners,
         PSortedMap<Cidr, PodCidrOwner> pods,
         PSortedMap<String, SortedSet<Cidr>> podsByUid,
         PSortedMap<String, IntentVersion> claims,
@@ -44,10 +44,10 @@ public record AllocationTable(
     /**
      * The owner of an allocated pod CIDR.
      *
-     * @param forEver whether the CIDR came from a pod pool, in which case it is never reassigned to
-     *     another node
+     * @param fromPool whether the CIDR came from a pod pool, in which case it is never reassigned
+     *     to another node
      */
-    public record PodCidrOwner(String uid, boolean forEver) {}
+    public record PodCidrOwner(String uid, boolean fromPool) {}
 
     public AllocationTable(Cidr fabricCidr) {
         this(
@@ -62,7 +62,7 @@ public record AllocationTable(
     }
 
     public AllocationTable withAddress(String uid, IpAddress address) {
-        if (addresses.containsKey(uid) || given.containsKey(address)) {
+        if (addresses.containsKey(uid) || addressOwners.containsKey(address)) {
             throw new IllegalArgumentException(
                     "cannot allocate fabric address "
                             + address
@@ -71,7 +71,7 @@ public record AllocationTable(
         return new AllocationTable(
                 fabricCidr,
                 addresses.plus(uid, address),
-                given.plus(address, uid),
+                addressOwners.plus(address, uid),
                 pods,
                 podsByUid,
                 claims,
@@ -96,7 +96,14 @@ public record AllocationTable(
     private AllocationTable with(
             PSortedMap<Cidr, PodCidrOwner> newPods, PSortedMap<String, SortedSet<Cidr>> newByUid) {
         return new AllocationTable(
-                fabricCidr, addresses, given, newPods, newByUid, claims, recordKeys, ikeKeys);
+                fabricCidr,
+                addresses,
+                addressOwners,
+                newPods,
+                newByUid,
+                claims,
+                recordKeys,
+                ikeKeys);
     }
 
     /**
@@ -122,7 +129,7 @@ public record AllocationTable(
         return new AllocationTable(
                 fabricCidr,
                 addresses,
-                given,
+                addressOwners,
                 next.pods(),
                 next.podsByUid(),
                 claims.plus(uid, version),
@@ -134,7 +141,7 @@ public record AllocationTable(
         return new AllocationTable(
                 fabricCidr,
                 addresses,
-                given,
+                addressOwners,
                 pods,
                 podsByUid,
                 claims,
@@ -146,7 +153,7 @@ public record AllocationTable(
         return new AllocationTable(
                 fabricCidr,
                 addresses,
-                given,
+                addressOwners,
                 pods,
                 podsByUid,
                 claims,
@@ -161,7 +168,7 @@ public record AllocationTable(
      * @param first the lowest host number to allocate within the fabric CIDR
      */
     public @Nullable IpAddress nextAddress(long first) {
-        long next = given.isEmpty() ? first : Math.max(first, fabricCidr.index(last()) + 1);
+        long next = addressOwners.isEmpty() ? first : Math.max(first, fabricCidr.index(last()) + 1);
         // The last address of a prefix is the broadcast address.
         return next < fabricCidr.blocks(fabricCidr.base().bits()) - 1
                 ? fabricCidr.address(next)
@@ -169,7 +176,7 @@ public record AllocationTable(
     }
 
     private IpAddress last() {
-        return given.lastKey();
+        return addressOwners.lastKey();
     }
 
     /**
@@ -185,7 +192,7 @@ public record AllocationTable(
             if (!pool.contains(last)) {
                 break;
             }
-            if (owner != null && owner.forEver()) {
+            if (owner != null && owner.fromPool()) {
                 next = pool.blockIndex(maskSize, lastAddress(last).base()) + 1;
                 break;
             }

@@ -6,4 +6,5 @@ package io.selvedge.actors.allocation;
  * A node's addresses and keys that are missing from a restored journal and were recovered from the
  * node's published grant.
  */
-public record RecoveredNodeAllocation(String uid, String name, NodeAllocation had, NodeKeys keys) {}
+public record RecoveredNodeAllocation(
+        String uid, String name, NodeAllocation allocation, NodeKeys keys) {}

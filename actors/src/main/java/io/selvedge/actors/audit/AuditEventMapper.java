@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
+import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.policy.PolicyEntityEvent;
 import io.selvedge.actors.resource.ResourceEvent;
-import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.RecordVersion;
@@ -105,7 +105,8 @@ record AuditEventMapper(
                 why == null
                         ? null
                         : ReportCause.of(
-                                TextSanitizer.of(why.rule()),
+                                (why.preexisting() ? "as found: " : "")
+                                        + TextSanitizer.of(why.rule()),
                                 why.records().stream().map(TextSanitizer::of).toList());
         return new AuditEventMapper(summary, sanitized, origin, changes, name, event);
     }
@@ -119,6 +120,12 @@ record AuditEventMapper(
     AuditEventMapper causedByIntent(IntentVersion intent, String rule) {
         var version = new RecordVersion(intent.epoch(), intent.revision());
         return because(ReportCause.of(rule, List.of("intent@" + version)));
+    }
+
+    /** Returns a copy with the cause and the time of a change in health. */
+    AuditEventMapper becauseOf(HealthChange change, Origin reportOrigin) {
+        return because(new ReportCause(change.cause(), List.of(), change.ageMillis() == 0))
+                .reportedBy(reportOrigin.backdated(change));
     }
 
     AuditEventMapper reportedBy(Origin reportOrigin) {

@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param part the name of the part that changes
  * @param fact the new value, or null to clear the part
- * @param isFound whether the value may already have been true before the event; if so, an equal
+ * @param preexisting whether the value may already have been true before the event; if so, an equal
  *     stored value retains its start time
  */
-public record AuditFactChange(String part, @Nullable AuditFact fact, boolean isFound) {
+public record AuditFactChange(String part, @Nullable AuditFact fact, boolean preexisting) {
     /** The part for a node's health, and the prefix of the parts for a tunnel's health. */
     static final String HEALTH_PART = "health";
 
@@ -35,7 +35,7 @@ public record AuditFactChange(String part, @Nullable AuditFact fact, boolean isF
                         ? ""
                         : TextSanitizer.of(change.cause());
         return new AuditFactChange(
-                healthPart(reporter), new AuditFact.Problem(cause, change.level(), reporter), true);
+                healthPart(reporter), new AuditFact.Health(cause, change.level(), reporter), true);
     }
 
     static String healthPart(@Nullable String reporter) {
@@ -66,7 +66,7 @@ public record AuditFactChange(String part, @Nullable AuditFact fact, boolean isF
      * value then retains its original start time.
      */
     boolean confirms(@Nullable AuditFact previous) {
-        return isFound
+        return preexisting
                 && fact != null
                 && previous != null
                 && (fact.equals(previous) || previous.equals(after(null)));
@@ -79,12 +79,12 @@ public record AuditFactChange(String part, @Nullable AuditFact fact, boolean isF
      */
     @Nullable AuditFact after(@Nullable AuditFact previous) {
         if (previous == null
-                && fact instanceof AuditFact.Problem(_, var health, var reporter)
+                && fact instanceof AuditFact.Health(_, var health, var reporter)
                 && health == HealthChange.Level.HEALTHY
                 && reporter != null) {
             return null;
         }
-        return isFound && previous == null && fact instanceof AuditFact.TunnelEnd end
+        return preexisting && previous == null && fact instanceof AuditFact.TunnelEnd end
                 ? new AuditFact.TunnelEnd(end.reporter(), end.health(), end.detail(), true)
                 : fact;
     }

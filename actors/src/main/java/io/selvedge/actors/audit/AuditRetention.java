@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
+import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.resource.ResourceEvent;
-import io.selvedge.actors.tunnel.TunnelEvent;
 import java.time.Duration;
 import java.util.Map;
 
@@ -54,8 +54,8 @@ public record AuditRetention(Duration period) {
      */
     static boolean expires(Object event) {
         return switch (event) {
-            case NodeEvent.Reported _, NodeEvent.Told _ -> true;
-            case NodeEvent.Missed _, NodeEvent.EpochOpened _ -> true;
+            case NodeEvent.Reported _, NodeEvent.TunnelReportsAcked _ -> true;
+            case NodeEvent.ReportsLost _, NodeEvent.EpochOpened _ -> true;
             case TunnelEvent _, ResourceEvent _ -> true;
             default -> false;
         };

@@ -75,7 +75,8 @@ public interface AuditTrail {
             int limit,
             boolean notes) {
         /** The names of the bookkeeping events that track the delivery of node reports. */
-        static final Set<String> BOOKKEEPING_EVENTS = Set.of("told", "epoch-opened");
+        static final Set<String> BOOKKEEPING_EVENTS =
+                Set.of("tunnel-reports-acked", "epoch-opened");
 
         public Query {
             if (after < 0) {

@@ -18,39 +18,39 @@ final class FabricEventMapper {
         return switch (event) {
             case FabricEvent.Created(var cluster, _, var cidr) ->
                     summarize("fabric %s created with fabric CIDR %s".formatted(cluster, cidr));
-            case FabricEvent.Intended(var revision, var digest, var fabric) ->
+            case FabricEvent.IntentAccepted(var revision, var digest, var fabric) ->
                     summarize("intent revision %d accepted (digest %s)".formatted(revision, digest))
                             .withChanges(new AuditFactChange("settings", fact(fabric)));
-            case FabricEvent.IntendedInPart(var revision) ->
+            case FabricEvent.IntentPartAccepted(var revision) ->
                     summarize(
                             "intent revision %d accepted as one part of a large change"
                                     .formatted(revision));
-            case FabricEvent.NodeAdmitted(var name, var uid, _) ->
+            case FabricEvent.NodeAdded(var name, var uid, _) ->
                     summarize("node %s (uid %s) added to the fabric".formatted(name, uid));
-            case FabricEvent.NodeDismissed(var name) ->
+            case FabricEvent.NodeRemoved(var name) ->
                     summarize("node " + name + " removed from the fabric");
-            case FabricEvent.Named(var entity) ->
+            case FabricEvent.ResourceAdded(var entity) ->
                     summarize(
                             "%s %s seen for the first time"
                                     .formatted(PersistenceIds.kind(entity.kind()), entity.id()));
-            case FabricEvent.Pruned(var entities) ->
+            case FabricEvent.ResourcesPruned(var entities) ->
                     summarize(
                             "%d removed Services dropped from the directory"
                                     .formatted(entities.size()));
-            case FabricEvent.AddressGiven(var uid, var address) ->
+            case FabricEvent.AddressAllocated(var uid, var address) ->
                     summarize("node %s was allocated fabric address %s".formatted(uid, address));
-            case FabricEvent.PodsGiven(var uid, var cidr) ->
+            case FabricEvent.PodCidrAllocated(var uid, var cidr) ->
                     summarize(
                             "node %s was allocated pod CIDR %s from a pod pool"
                                     .formatted(uid, cidr));
-            case FabricEvent.PodsClaimed(var uid, var version, var cidrs) ->
+            case FabricEvent.PodCidrsClaimed(var uid, var version, var cidrs) ->
                     summarize("node %s claimed pod CIDRs %s".formatted(uid, texts(cidrs)))
                             .causedByIntent(version, "declared in a manifest");
-            case FabricEvent.KeysClaimed(var uid, _) ->
+            case FabricEvent.KeysRegistered(var uid, _) ->
                     summarize("keys of node " + uid + " registered");
-            case FabricEvent.KeySpent(var key) ->
+            case FabricEvent.KeyBlocked(var key) ->
                     summarize("revoked key " + key + " blocked from reuse");
-            case FabricEvent.EpochBegun(var epoch) ->
+            case FabricEvent.EpochStarted(var epoch) ->
                     summarize("authority epoch %d started".formatted(epoch));
             case FabricEvent.Recovered(var record) -> AuditEventMapper.recovered(record);
             case FabricEvent.Published(var record) -> AuditEventMapper.published(record);

@@ -38,11 +38,7 @@ final class FabricStatusBuilder {
      *
      * @param until the time at which the value was replaced, or null; needed only for health
      */
-    record DatedFact(EntityId entity, Instant since, AuditFact fact, @Nullable Instant until) {
-        DatedFact(EntityId entity, Instant since, AuditFact fact) {
-            this(entity, since, fact, null);
-        }
-    }
+    record DatedFact(EntityId entity, Instant since, AuditFact fact, @Nullable Instant until) {}
 
     /** The facts about one node id, which need not belong to a declared node. */
     private static final class NodeFacts {
@@ -89,10 +85,9 @@ final class FabricStatusBuilder {
         var id = dated.entity().id();
         switch (dated.fact()) {
             case AuditFact.TunnelEnd _ -> factsOfTunnel(id).add(dated);
-            case AuditFact.Problem value -> {
-                if (value.health() == null) {
-                    factsOfNode(id).problem = value.message();
-                } else if (value.reporter() == null) {
+            case AuditFact.Rejection value -> factsOfNode(id).problem = value.message();
+            case AuditFact.Health value -> {
+                if (value.reporter() == null) {
                     factsOfNode(id).health.add(dated, value);
                 } else {
                     factsOfTunnel(id).add(dated);
@@ -259,14 +254,14 @@ final class FabricStatusBuilder {
             if (dated.fact() instanceof AuditFact.TunnelEnd end && node.id.equals(end.reporter())) {
                 path = new End(node.name, end.health(), end.detail(), dated.since(), null, null);
                 undated = end.undated();
-            } else if (dated.fact() instanceof AuditFact.Problem problem
-                    && node.id.equals(problem.reporter())) {
-                health = ReportedHealth.of(dated, problem);
+            } else if (dated.fact() instanceof AuditFact.Health reported
+                    && node.id.equals(reported.reporter())) {
+                health = ReportedHealth.of(dated, reported);
             }
         }
         return path == null
                 ? null
-                : new EndReport(node, node.health.applyTo(path, health), undated);
+                : new EndReport(node, ReportedHealth.applyTo(path, health), undated);
     }
 
     private static @Nullable End failure(@Nullable EndReport report) {
@@ -283,10 +278,6 @@ final class FabricStatusBuilder {
         return (confirms ? earlier : later).end().since();
     }
 
-    private static boolean mayListPeer(AuditFact.OfNode node, String peer) {
-        return node.backbone() == null || node.backbone().contains(peer);
-    }
-
     /**
      * Returns whether a tunnel is a backbone tunnel, which is used only for control traffic. That
      * is the case if one node lists the other as a backbone peer, neither node is a connector, and
@@ -299,7 +290,7 @@ final class FabricStatusBuilder {
                 && b != null
                 && !one.connector
                 && !other.connector
-                && (mayListPeer(a, other.id) || mayListPeer(b, one.id))
+                && (a.backbone().contains(other.id) || b.backbone().contains(one.id))
                 && Collections.disjoint(a.communities(), b.communities());
     }
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class JdbcAuditFactStore implements AutoCloseable {
     private static final String FROM_PART =
-            " FROM standing WHERE kind = ? AND entity = ? AND part = ?";
+            " FROM audit_fact WHERE kind = ? AND entity = ? AND part = ?";
     private static final String LATEST_FIRST = " ORDER BY kind, entity, part, begins DESC LIMIT 1";
 
     private final PreparedStatement before;
@@ -42,12 +42,12 @@ final class JdbcAuditFactStore implements AutoCloseable {
                                 + " AND begins > ? ORDER BY kind, entity, part, begins LIMIT 1");
         update =
                 connection.prepareStatement(
-                        "UPDATE standing SET ends = ?, fork = ?"
+                        "UPDATE audit_fact SET ends = ?, tree_node = ?"
                                 + " WHERE kind = ? AND entity = ? AND part = ? AND begins = ?");
         delete = connection.prepareStatement("DELETE" + FROM_PART + " AND begins = ?");
         insert =
                 connection.prepareStatement(
-                        "INSERT INTO standing (kind, entity, part, begins, ends, fork, fact)"
+                        "INSERT INTO audit_fact (kind, entity, part, begins, ends, tree_node, fact)"
                                 + " VALUES (?, ?, ?, ?, ?, ?, ?)");
     }
 

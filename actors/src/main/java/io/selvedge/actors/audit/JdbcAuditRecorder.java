@@ -21,7 +21,7 @@ import java.util.Map;
 public final class JdbcAuditRecorder {
     private static final String HISTORY =
             """
-            INSERT INTO history (kind, entity, sequence_number, event, says, happened, tick, node_time,
+            INSERT INTO history (kind, entity, sequence_number, event, message, happened, hlc_count, node_time,
               received_at, reporter, cause, details)
             VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
             """;
@@ -104,7 +104,9 @@ public final class JdbcAuditRecorder {
                             ? last
                             : new Position(
                                     last.sequence(),
-                                    first(entity, "happened DESC, tick DESC, sequence_number DESC")
+                                    first(
+                                                    entity,
+                                                    "happened DESC, hlc_count DESC, sequence_number DESC")
                                             .happened());
             positions.put(entity, known);
         }
@@ -117,7 +119,7 @@ public final class JdbcAuditRecorder {
      */
     private Position first(EntityId entity, String order) throws SQLException {
         var sql =
-                "SELECT sequence_number, happened, tick FROM history WHERE kind = ? AND entity = ?"
+                "SELECT sequence_number, happened, hlc_count FROM history WHERE kind = ? AND entity = ?"
                         + " ORDER BY kind, entity, %s LIMIT 1".formatted(order);
         Sql.RowMapper<Position> last =
                 row ->

@@ -146,7 +146,7 @@ public final class JdbcAuditReplay implements AuditReplay {
         // The order of the rows is also their order in memory, which makes a scan faster.
         var facts = new LinkedHashMap<Part, DatedFact>();
         streamRows(
-                "SELECT %s FROM standing WHERE fork = %d"
+                "SELECT %s FROM audit_fact WHERE tree_node = %d"
                         .formatted(COLUMNS, RelationalIntervalTree.OPEN),
                 row -> {
                     var part = part(row);
@@ -192,20 +192,20 @@ public final class JdbcAuditReplay implements AuditReplay {
 
     /** Reads the changes and the checksum in one statement, so that they are consistent. */
     private Changes changesSince(long millis, boolean withChecksum) {
-        var select = "SELECT %s FROM standing WHERE begins >= %d AND ".formatted(COLUMNS, millis);
+        var select = "SELECT %s FROM audit_fact WHERE begins >= %d AND ".formatted(COLUMNS, millis);
         var sql =
                 String.join(
                         " UNION ALL ",
-                        select + "fork = " + RelationalIntervalTree.OPEN,
+                        select + "tree_node = " + RelationalIntervalTree.OPEN,
                         select
-                                + "fork = %d AND ends = %d"
+                                + "tree_node = %d AND ends = %d"
                                         .formatted(
                                                 RelationalIntervalTree.NO_FACT,
                                                 RelationalIntervalTree.NEVER));
         if (withChecksum) {
             sql +=
                     (" UNION ALL SELECT '', '', '', CAST(COALESCE(SUM(MOD(begins, %d)), 0) AS"
-                                    + " BIGINT), '', COUNT(*) FROM standing WHERE fork = %d")
+                                    + " BIGINT), '', COUNT(*) FROM audit_fact WHERE tree_node = %d")
                             .formatted(Integer.MAX_VALUE, RelationalIntervalTree.OPEN);
         }
         var facts = new HashMap<Part, @Nullable DatedFact>();
@@ -259,7 +259,7 @@ public final class JdbcAuditReplay implements AuditReplay {
                         .collect(Collectors.joining(" OR "));
         var sql =
                 ("SELECT slot, COUNT(*), SUM(failed) FROM (SELECT (begins - %d) / %d AS slot,"
-                                + " CASE WHEN %s THEN 1 ELSE 0 END AS failed FROM standing"
+                                + " CASE WHEN %s THEN 1 ELSE 0 END AS failed FROM audit_fact"
                                 + " WHERE begins >= %d AND begins < %d) AS changes GROUP BY slot")
                         .formatted(
                                 start, periodMillis, failed, start, start + periodMillis * periods);
@@ -289,7 +289,7 @@ public final class JdbcAuditReplay implements AuditReplay {
     private @Nullable Instant firstOrLastChange(String function, long after, long before) {
         var expiredUntil = Objects.requireNonNullElse(trail.expiredUntil(), Instant.EPOCH);
         var sql =
-                "SELECT %s(begins) FROM standing WHERE begins > %d AND begins < %d"
+                "SELECT %s(begins) FROM audit_fact WHERE begins > %d AND begins < %d"
                         .formatted(
                                 function, Math.max(after, expiredUntil.toEpochMilli() - 1), before);
         var millis = new long[1];

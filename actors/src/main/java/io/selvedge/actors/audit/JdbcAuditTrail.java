@@ -136,7 +136,7 @@ public final class JdbcAuditTrail implements AuditTrail {
     @Override
     public Map<String, String> nodeNames() {
         var sql =
-                "SELECT kind, entity, begins, fact, ends FROM standing WHERE kind = 'NODE'"
+                "SELECT kind, entity, begins, fact, ends FROM audit_fact WHERE kind = 'NODE'"
                         + " AND part = ? AND fact IS NOT NULL ORDER BY begins";
         var names = new LinkedHashMap<String, String>();
         try (var connection = database.getConnection()) {
@@ -155,7 +155,7 @@ public final class JdbcAuditTrail implements AuditTrail {
     /** Returns a number that changes whenever the health of a node or tunnel changes. */
     public long healthVersion() {
         var sql =
-                "SELECT SUM(begins) FROM standing WHERE fork = %d AND part LIKE '%s%%'"
+                "SELECT SUM(begins) FROM audit_fact WHERE tree_node = %d AND part LIKE '%s%%'"
                         .formatted(RelationalIntervalTree.OPEN, AuditFactChange.HEALTH_PART);
         try (var connection = database.getConnection()) {
             return Sql.query(connection, sql, row -> row.getLong(1)).getFirst();
@@ -184,7 +184,7 @@ public final class JdbcAuditTrail implements AuditTrail {
      */
     private static String factsAtSql(long millis) {
         var columns = "kind, entity, begins, fact, ends";
-        return "SELECT %s FROM standing WHERE fork = %d AND begins <= %d UNION ALL %s"
+        return "SELECT %s FROM audit_fact WHERE tree_node = %d AND begins <= %d UNION ALL %s"
                 .formatted(
                         columns,
                         RelationalIntervalTree.OPEN,
@@ -194,8 +194,8 @@ public final class JdbcAuditTrail implements AuditTrail {
 
     /** Builds the SQL query for the facts that were valid at a time and have ended since. */
     static String endedFactsSql(String columns, long millis) {
-        var select = "SELECT %s FROM standing s ".formatted(columns);
-        var join = "JOIN (VALUES %s) AS n (node) ON s.fork = n.node ";
+        var select = "SELECT %s FROM audit_fact s ".formatted(columns);
+        var join = "JOIN (VALUES %s) AS n (node) ON s.tree_node = n.node ";
         var parts = new ArrayList<String>();
         var before = RelationalIntervalTree.before(millis);
         if (!before.isEmpty()) {
@@ -230,7 +230,7 @@ public final class JdbcAuditTrail implements AuditTrail {
      */
     private static boolean isPolicy(Connection connection, Query query) throws SQLException {
         var id = PolicyEntityIds.HISTORY;
-        var sql = "SELECT 1 FROM history WHERE kind = ? AND entity = ? AND says LIKE ? LIMIT 1";
+        var sql = "SELECT 1 FROM history WHERE kind = ? AND entity = ? AND message LIKE ? LIMIT 1";
         var pattern = PolicyEventMapper.summaryPattern(query.name());
         return (query.kind() == null || query.kind() == id.kind())
                 && !Sql.query(connection, sql, _ -> true, id.kind().name(), id.id(), pattern)
@@ -242,13 +242,13 @@ public final class JdbcAuditTrail implements AuditTrail {
             throws SQLException {
         var sql =
                 "SELECT * FROM history WHERE kind = ? AND entity = ? AND sequence_number > ?"
-                        + " AND happened >= ? AND happened < ? AND says LIKE ?"
+                        + " AND happened >= ? AND happened < ? AND message LIKE ?"
                         + (query.notes()
                                 ? ""
                                 : " AND event NOT IN (%s)".formatted(BOOKKEEPING_EVENTS))
                         + (query.after() > 0
                                 ? " ORDER BY kind, entity, sequence_number"
-                                : " ORDER BY kind, entity, happened DESC, tick DESC,"
+                                : " ORDER BY kind, entity, happened DESC, hlc_count DESC,"
                                         + " sequence_number DESC")
                         + " LIMIT ?";
         return AuditHistorySorter.of(
@@ -276,8 +276,8 @@ public final class JdbcAuditTrail implements AuditTrail {
                 id,
                 row.getLong("sequence_number"),
                 row.getString("event"),
-                row.getString("says"),
-                new HybridTimestamp(row.getLong("happened"), row.getInt("tick")),
+                row.getString("message"),
+                new HybridTimestamp(row.getLong("happened"), row.getInt("hlc_count")),
                 isReported ? Instant.ofEpochMilli(nodeTime) : null,
                 Instant.ofEpochMilli(row.getLong("received_at")),
                 row.getString("reporter"),

@@ -184,7 +184,7 @@ final class JournalPruner {
             for (var part : next.parts().entrySet()) {
                 Sql.update(
                         connection,
-                        "DELETE FROM standing WHERE kind = ? AND entity = ? AND part = ?"
+                        "DELETE FROM audit_fact WHERE kind = ? AND entity = ? AND part = ?"
                                 + " AND begins < ? AND ends <= ?",
                         entity.kind().name(),
                         entity.id(),

@@ -33,7 +33,7 @@ public final class NamedHistory {
      * @param entity the id of the most recent entity with the queried name, to which {@link
      *     AuditTrail.Query#after} refers; null if that entity has no entries
      */
-    public record Found(AuditTrail.HistoryResult result, @Nullable String entity) {}
+    public record Recover(AuditTrail.HistoryResult result, @Nullable String entity) {}
 
     public NamedHistory(AuditTrail trail) {
         this.trail = trail;
@@ -66,13 +66,13 @@ public final class NamedHistory {
      * Runs a query. If a node was enrolled again under the same name, the result includes the
      * entries of the earlier nodes, unless the query only follows new entries.
      */
-    public Found query(AuditTrail.Query query) {
+    public Recover query(AuditTrail.Query query) {
         var latest = trail.history(query);
         var entries = entries(latest);
         var entity = entries.isEmpty() ? null : entries.getFirst().entity().id();
         var earlier = query.after() > 0 ? List.<String>of() : earlierNames(query);
         if (earlier.isEmpty() || latest instanceof AuditTrail.HistoryResult.Ambiguous) {
-            return new Found(latest, entity);
+            return new Recover(latest, entity);
         }
         boolean known = latest instanceof AuditTrail.HistoryResult.Entries;
         var combined = new ArrayList<HistoryEntry>();
@@ -98,7 +98,7 @@ public final class NamedHistory {
         var limited =
                 combined.subList(Math.max(0, combined.size() - query.limit()), combined.size());
         var all = new AuditTrail.HistoryResult.Entries(limited, expiredUntil(results));
-        return new Found(known ? all : latest, entity);
+        return new Recover(known ? all : latest, entity);
     }
 
     private static @Nullable Instant expiredUntil(List<AuditTrail.HistoryResult> results) {

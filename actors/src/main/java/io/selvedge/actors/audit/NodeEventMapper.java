@@ -10,17 +10,15 @@ import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.command.RemovalReason;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.node.NodeEvent;
-import io.selvedge.model.HealthChange;
 import io.selvedge.model.Report;
-import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Converts the events of a Node entity, including the node's own reports, to audit events. */
 final class NodeEventMapper {
-    static final String DECLARATION_PART = "wanted";
-    private static final String ALLOCATION_PART = "allotted";
+    static final String DECLARATION_PART = "declaration";
+    private static final String ALLOCATION_PART = "allocation";
     private static final String PROBLEM_PART = "problem";
     private static final int MAX_LISTED_COMMUNITIES = 5;
 
@@ -38,9 +36,9 @@ final class NodeEventMapper {
                             .causedByIntent(version, "declared in a manifest")
                             .withChanges(new AuditFactChange(DECLARATION_PART, fact(spec)))
                             .withName(spec.node().name());
-            case NodeEvent.Removed(var version, var why) ->
+            case NodeEvent.Removed(var version, var reason) ->
                     summarize("node removed from the fabric")
-                            .causedByIntent(version, describe(why))
+                            .causedByIntent(version, describe(reason))
                             .withChanges(
                                     new AuditFactChange(DECLARATION_PART, null),
                                     new AuditFactChange(ALLOCATION_PART, null),
@@ -62,22 +60,25 @@ final class NodeEventMapper {
                     summarize(problem)
                             .withChanges(
                                     new AuditFactChange(
-                                            PROBLEM_PART, new AuditFact.Problem(problem)));
+                                            PROBLEM_PART, new AuditFact.Rejection(problem)));
             case NodeEvent.Recovered(var record) -> AuditEventMapper.recovered(record);
             case NodeEvent.Published(var record) -> AuditEventMapper.published(record);
             case NodeEvent.EpochOpened(var epoch, _, _) ->
                     summarize("report numbering restarted in epoch %d".formatted(epoch));
-            case NodeEvent.Missed(var first, var last, var at, var hlc, var receivedAt) ->
+            case NodeEvent.ReportsLost(var first, var last, var at, var hlc, var receivedAt) ->
                     summarize(
                                     "reports %d to %d of the node were lost"
                                             .formatted(first.number(), last))
                             .reportedBy(new Origin(node.id(), at, hlc, receivedAt));
             case NodeEvent.Reported it ->
                     read(
-                            it.decodedReport(),
+                            it.timestamped().report(),
                             new Origin(
-                                    node.id(), it.what().at(), it.what().hlc(), it.receivedAt()));
-            case NodeEvent.Told(var peer, var upTo) ->
+                                    node.id(),
+                                    it.timestamped().at(),
+                                    it.timestamped().hlc(),
+                                    it.receivedAt()));
+            case NodeEvent.TunnelReportsAcked(var peer, var upTo) ->
                     summarize(
                             "reports about the tunnel to %s were journaled up to report %s"
                                     .formatted(peer.uid(), upTo));
@@ -85,41 +86,18 @@ final class NodeEventMapper {
     }
 
     private static AuditEventMapper read(Report report, Origin origin) {
-        var cause = cause(report);
-        var plain = summarize(describe(report)).because(cause).reportedBy(origin);
-        var change = cause == null ? null : HealthChange.of(cause);
-        if (change == null) {
-            // After a rollback to a release without health reports, the last health is obsolete.
-            return report instanceof Report.Started
-                    ? plain.withChanges(
-                            new AuditFactChange(
-                                    AuditFactChange.HEALTH_PART,
-                                    AuditFact.Problem.NOT_REPORTED,
-                                    true))
-                    : plain;
+        var summary = summarize(describe(report));
+        if (!(report instanceof Report.Health health)) {
+            return summary.because(report.cause()).reportedBy(origin);
         }
-        var read =
-                switch (report) {
-                    case Report.Fault _ ->
-                            summarize("node is " + change.level())
-                                    .withChanges(AuditFactChange.ofHealth(null, change));
-                    case Report.Tunnel tunnel when change.ageMillis() > 0 ->
-                            summarize(
-                                    "%s (peer %s)"
-                                            .formatted(
-                                                    TunnelEventMapper.describe(change.level()),
-                                                    tunnel.peer().uid()));
-                    default -> plain;
-                };
-        boolean repeated = change.ageMillis() == 0 && !(report instanceof Report.Started);
-        return read.because(
-                        ReportCause.of(
-                                repeated ? ReportCause.found(change.cause()) : change.cause()))
-                .reportedBy(origin.backdated(change));
+        var read = summary.becauseOf(health.change(), origin);
+        return health.peer() == null
+                ? read.withChanges(AuditFactChange.ofHealth(null, health.change()))
+                : read;
     }
 
-    private static String describe(@Nullable RemovalReason why) {
-        return switch (why) {
+    private static String describe(@Nullable RemovalReason reason) {
+        return switch (reason) {
             case REVOKED -> "the node's keys were revoked";
             case UNDECLARED -> "the node's manifest was deleted";
             case null -> "the node's keys were revoked or its manifest was deleted";
@@ -129,53 +107,54 @@ final class NodeEventMapper {
     private static String describe(Report report) {
         return switch (report) {
             case Report.Started _ -> "node agent started";
-            case Report.PlanChanged(var added, var removed, _) ->
+            case Report.PlanChanged it ->
                     "desired state changed: %d resources or peers added, %d removed"
-                            .formatted(added, removed);
-            case Report.Tunnel(var peer, var stage, var path, _) ->
-                    TunnelEventMapper.describe(stage, path) + " (peer " + peer.uid() + ")";
-            case Report.Inventory(_, var peers, _) ->
-                    peers.isEmpty()
+                            .formatted(it.added(), it.removed());
+            case Report.Tunnel it ->
+                    withPeer(TunnelEventMapper.describe(it.stage(), it.pathKind()), it.peer());
+            case Report.Health it ->
+                    it.peer() == null
+                            ? "node is " + it.change().level()
+                            : withPeer(TunnelEventMapper.describe(it.change().level()), it.peer());
+            case Report.Inventory it ->
+                    it.peers().isEmpty()
                             ? "the node has no planned tunnels"
-                            : peers.stream()
+                            : it.peers().stream()
                                     .map(Subject::uid)
                                     .collect(
                                             Collectors.joining(
                                                     ", ", "the node has planned tunnels to ", ""));
-            case Report.RecordRefused(var from, var times, _) ->
-                    times == 1
-                            ? "rejected a record from %s".formatted(from)
-                            : "rejected records from %s (%d times)".formatted(from, times);
-            case Report.DriftHealed(var driver, var operations, _) ->
-                    operations == 1
-                            ? "repaired configuration drift in " + driver
-                            : "repaired configuration drift in %s (%d operations)"
-                                    .formatted(driver, operations);
-            case Report.Fault(var part, var fixed, _) ->
+            case Report.RecordRejected it ->
+                    it.times() == 1
+                            ? "rejected a record from " + it.from()
+                            : "rejected records from %s (%d times)"
+                                    .formatted(it.from(), it.times());
+            case Report.DriftRepaired it ->
+                    "repaired configuration drift in "
+                            + it.driver()
+                            + (it.operations() == 1
+                                    ? ""
+                                    : " (%d operations)".formatted(it.operations()));
+            case Report.Fault it ->
                     "component '%s' %s"
-                            .formatted(part, fixed ? "recovered from a fault" : "has a fault");
-            case Report.Gap(var why, var numbers, _) ->
-                    switch (why) {
+                            .formatted(
+                                    it.component(),
+                                    it.resolved() ? "recovered from a fault" : "has a fault");
+            case Report.Gap it ->
+                    switch (it.reason()) {
                         case NO_ROOM ->
-                                "dropped %d reports because the outbox was full".formatted(numbers);
+                                "dropped %d reports because the outbox was full"
+                                        .formatted(it.numbers());
                         case DISK ->
                                 "lost at least %d reports that were stored on the node's disk"
-                                        .formatted(numbers);
+                                        .formatted(it.numbers());
                     };
             case Report.Unknown _ -> "received a report that requires a newer version of Selvedge";
         };
     }
 
-    private static @Nullable ReportCause cause(Report report) {
-        return switch (report) {
-            case Report.Started(var cause) -> cause;
-            case Report.PlanChanged(_, _, var cause) -> cause;
-            case Report.Tunnel(_, _, _, var cause) -> cause;
-            case Report.RecordRefused(_, _, var cause) -> cause;
-            case Report.DriftHealed(_, _, var cause) -> cause;
-            case Report.Fault(_, _, var cause) -> cause;
-            case Report.Inventory _, Report.Gap _, Report.Unknown _ -> null;
-        };
+    private static String withPeer(String text, Subject peer) {
+        return text + " (peer " + peer.uid() + ")";
     }
 
     private static String rolesAndSite(NodeSpec spec) {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Combines the reports about the health of one node at one point in time. Not thread-safe. */
 final class ReportedHealth {
     private FabricStatus.@Nullable Health own;
-    private boolean notReporting;
+
     private int connectorTunnels;
 
     /** The number of failures that a peer has reported but the node itself has not. */
@@ -20,25 +20,21 @@ final class ReportedHealth {
     private FabricStatus.@Nullable End firstUnnoticed;
 
     /** Adds the health that the node has reported for itself. */
-    void add(FabricStatusBuilder.DatedFact dated, AuditFact.Problem fact) {
-        if (fact.equals(AuditFact.Problem.NOT_REPORTED)) {
-            notReporting = true;
-        } else {
-            own = of(dated, fact);
-        }
+    void add(FabricStatusBuilder.DatedFact dated, AuditFact.Health fact) {
+        own = of(dated, fact);
     }
 
-    static FabricStatus.Health of(FabricStatusBuilder.DatedFact dated, AuditFact.Problem fact) {
+    static FabricStatus.Health of(FabricStatusBuilder.DatedFact dated, AuditFact.Health fact) {
         return new FabricStatus.Health(
                 String.valueOf(fact.health()),
-                fact.health() == HealthChange.Level.HEALTHY ? null : fact.message(),
+                fact.health() == HealthChange.Level.HEALTHY ? null : fact.cause(),
                 dated.since(),
                 dated.until());
     }
 
     /** Returns the node's end of a tunnel, combined with the health that it reported for it. */
-    FabricStatus.End applyTo(FabricStatus.End path, FabricStatus.@Nullable Health health) {
-        if (health == null || notReporting) {
+    static FabricStatus.End applyTo(FabricStatus.End path, FabricStatus.@Nullable Health health) {
+        if (health == null) {
             return path;
         }
         if (health.cause() == null) {

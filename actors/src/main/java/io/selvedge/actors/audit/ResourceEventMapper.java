@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Converts the events of Community, service and membership entities to audit events. */
 final class ResourceEventMapper {
-    private static final String DECLARATION_PART = "wanted";
+    private static final String DECLARATION_PART = "declaration";
 
     private ResourceEventMapper() {}
 

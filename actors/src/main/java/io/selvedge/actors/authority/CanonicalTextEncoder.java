@@ -14,7 +14,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes Java records as canonical text, for digests that must remain stable across releases.
+ * Encodes Java records as canonical text, for digests that must remain stable when a field is
+ * added.
  *
  * <p>Empty, zero and false values are omitted, so a new field changes only the digests of values
  * that use it. The order and types of fields do not affect the result, but their names do. Every

@@ -41,7 +41,7 @@ public record EntityFactory(String cluster, Signer signer) {
 
     public EntityDefinition<?, ?, ?> of(EntityId id) {
         return switch (id.kind()) {
-            case CLUSTER -> new EntityDefinition<>(new FabricEntity(signer), FabricCommand.class);
+            case FABRIC -> new EntityDefinition<>(new FabricEntity(signer), FabricCommand.class);
             case NODE ->
                     new EntityDefinition<>(
                             new NodeEntity(Subject.parse(id.id()), signer), NodeCommand.class);

@@ -44,7 +44,7 @@ final class FabricInventoryComparator {
                         case SERVICE -> intent.services().keySet();
                         default -> memberships;
                     };
-            return !declared.contains(entity.id()) || known.isNamed(entity.kind(), entity.id());
+            return !declared.contains(entity.id()) || known.hasResource(entity.kind(), entity.id());
         });
         resources.forEach(entity -> changes.add(new FabricInventoryChange.ResourceAdded(entity)));
         return changes;
@@ -68,7 +68,7 @@ final class FabricInventoryComparator {
             PersistentSortedMap<String, Member> members, IntentSnapshot intent) {
         nodes.removeIf(name -> {
             var member = members.get(name);
-            return (member != null && member.wanted()) == intent.nodes().containsKey(name);
+            return (member != null && member.declared()) == intent.nodes().containsKey(name);
         });
         var changes = new ArrayList<FabricInventoryChange>();
         nodes.stream()

@@ -84,7 +84,8 @@ public final class InMemoryAuthority {
         while (!directory.isComplete()) {
             directory = directory.with(query(fabricEntityId(), directory.next()));
         }
-        return Optional.of(directory).filter(read -> !read.mandate().equals(IntentVersion.NONE));
+        return Optional.of(directory)
+                .filter(read -> !read.intentVersion().equals(IntentVersion.NONE));
     }
 
     /**
@@ -106,7 +107,7 @@ public final class InMemoryAuthority {
     }
 
     private EntityId fabricEntityId() {
-        return new EntityId(EntityKind.CLUSTER, cluster);
+        return new EntityId(EntityKind.FABRIC, cluster);
     }
 
     public <R extends QueryResult> R query(EntityId id, EntityQuery<R> query) {

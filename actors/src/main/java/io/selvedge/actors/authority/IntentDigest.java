@@ -2,14 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.authority;
 
-import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.PersistentSortedMap;
-import io.selvedge.model.PolicyIntent;
 import java.math.BigInteger;
-import java.util.List;
-import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,26 +14,17 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Services are represented only by their names. Their pods change constantly, and including the
  * pods would create a new revision in the Fabric entity for each change.
- *
- * <p>Earlier releases used one hash over the whole state. That digest is still recognized, so that
- * an upgrade creates no revision, and cloud nodes of two releases agree on the current intent.
  */
 final class IntentDigest {
-    private static final String PREFIX = "sum-";
+
     private static final BigInteger MODULUS = BigInteger.TWO.pow(256);
 
     private final FabricIntent fabric;
     private final IntentSnapshot snapshot;
     private final BigInteger sum;
-    private final String text;
-    private @Nullable String legacyText;
 
-    /** One hashed part. The component names are part of the digest and must not change. */
+    /** One hashed part. */
     private record Part(String kind, String name, Object value) {}
-
-    /** The input of the digest of earlier releases. The component names must not change. */
-    private record LegacyInput(
-            Intent intent, SortedMap<String, NodeKeys> keys, List<String> services) {}
 
     /** Computes the digest of a desired state, from the digest of any other state if possible. */
     IntentDigest(FabricIntent fabric, IntentSnapshot now, @Nullable IntentDigest earlier) {
@@ -63,8 +49,6 @@ final class IntentDigest {
                         .add(difference("keys", now.keys(), before.keys()))
                         .add(difference("community", now.communities(), before.communities()))
                         .mod(MODULUS);
-        this.text = PREFIX + sum.toString(16);
-        this.legacyText = earlier != null && earlier.sum.equals(sum) ? earlier.legacyText : null;
     }
 
     private static <V> BigInteger difference(
@@ -86,25 +70,7 @@ final class IntentDigest {
                 : new BigInteger(CanonicalTextEncoder.digest(new Part(kind, name, value)), 16);
     }
 
-    /** Returns the stored digest if it identifies the same state, and otherwise this digest. */
-    String orEquivalent(String stored) {
-        return matches(stored) ? stored : text;
-    }
-
-    /** Returns whether a digest of any release identifies the same state as this digest. */
-    boolean matches(String stored) {
-        if (stored.isEmpty() || stored.startsWith(PREFIX)) {
-            return stored.equals(text);
-        }
-        if (legacyText == null) {
-            var intent = new Intent(fabric, snapshot.nodes(), snapshot.communities());
-            legacyText =
-                    CanonicalTextEncoder.digest(
-                            new LegacyInput(
-                                    intent.withPolicies(PolicyIntent.DISABLED),
-                                    snapshot.keys(),
-                                    List.copyOf(snapshot.services().keySet())));
-        }
-        return stored.equals(legacyText);
+    String text() {
+        return sum.toString(16);
     }
 }

@@ -135,7 +135,7 @@ public final class IntentRouter {
             return new RoutedCommands(
                     List.of(), List.of(tooLargeMessage("Fabric", fabric.cluster())));
         }
-        boolean isNew = known.mandate().equals(IntentVersion.NONE);
+        boolean isNew = known.intentVersion().equals(IntentVersion.NONE);
         var taken = isNew ? FabricPrefixCandidates.taken(localRoutes) : new TreeSet<Cidr>();
         var chunks =
                 MessageChunks.of(
@@ -144,7 +144,7 @@ public final class IntentRouter {
                         FabricInventoryChange::size,
                         chunkSize);
         boolean complete = chunks.size() <= 1;
-        long baseRevision = known.mandate().revision();
+        long baseRevision = known.intentVersion().revision();
         var outgoing = new ArrayList<CommandEnvelope>();
         for (var changes : chunks.isEmpty() ? List.of(List.<FabricInventoryChange>of()) : chunks) {
             var admitted = new TreeMap<String, String>();
@@ -161,8 +161,8 @@ public final class IntentRouter {
             outgoing.add(
                     new CommandEnvelope(
                             fabric.cluster(),
-                            new FabricCommand.Intend(
-                                    digest.orEquivalent(known.digest()),
+                            new FabricCommand.ApplyIntent(
+                                    digest.text(),
                                     baseRevision++,
                                     complete,
                                     fabric,
@@ -197,7 +197,7 @@ public final class IntentRouter {
 
     /** Returns whether a page of the directory shows that this intent is the current one. */
     public boolean isCurrentIn(FabricMemberIndex directory) {
-        return digest.matches(directory.digest());
+        return digest.text().equals(directory.digest());
     }
 
     static String tooLargeMessage(String kind, String name) {
@@ -231,10 +231,10 @@ public final class IntentRouter {
 
     private static EntityCommand recoveryCommands(EntityKind kind, List<SignedRecord> records) {
         return switch (kind) {
-            case CLUSTER -> new FabricCommand.Found(records);
-            case NODE -> new NodeCommand.Found(records);
-            case COMMUNITY, SERVICE, MEMBERSHIP -> new ResourceCommand.Found(kind, records);
-            case POLICY -> new PolicyCommand.Found(records);
+            case FABRIC -> new FabricCommand.Recover(records);
+            case NODE -> new NodeCommand.Recover(records);
+            case COMMUNITY, SERVICE, MEMBERSHIP -> new ResourceCommand.Recover(kind, records);
+            case POLICY -> new PolicyCommand.Recover(records);
             case TUNNEL ->
                     throw new IllegalArgumentException("a Tunnel entity does not publish records");
         };

@@ -83,8 +83,8 @@ public record RebuiltJournal(
         return new RebuiltJournal(
                 host.history(),
                 new TreeSet<>(directory.members().keySet()),
-                new TreeSet<>(directory.named().values()),
-                directory.mandate().epoch(),
+                new TreeSet<>(directory.resources().values()),
+                directory.intentVersion().epoch(),
                 narrow(view, own));
     }
 

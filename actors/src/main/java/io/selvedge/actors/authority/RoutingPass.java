@@ -157,9 +157,9 @@ final class RoutingPass {
         var entity =
                 new EntityId(
                         EntityKind.NODE, new Subject(directory.cluster(), member.uid()).toString());
-        if (node == null || !member.wanted()) {
+        if (node == null || !member.declared()) {
             var reason = revoked.contains(name) ? RemovalReason.REVOKED : RemovalReason.UNDECLARED;
-            send(entity, new NodeCommand.Remove(directory.mandate(), reason));
+            send(entity, new NodeCommand.Remove(directory.intentVersion(), reason));
             return;
         }
         var peers = new TreeSet<Subject>();
@@ -173,7 +173,7 @@ final class RoutingPass {
                         intent.keys().get(name),
                         communitiesOf(name),
                         peers);
-        send(entity, new NodeCommand.Declare(directory.mandate(), spec));
+        send(entity, new NodeCommand.Declare(directory.intentVersion(), spec));
     }
 
     private void checkUid(String name, NodeIntent node, @Nullable Member member) {
@@ -226,12 +226,16 @@ final class RoutingPass {
     }
 
     private void declare(EntityKind kind, String name, Payload payload) {
-        send(new EntityId(kind, name), new ResourceCommand.Declare(directory.mandate(), payload));
+        send(
+                new EntityId(kind, name),
+                new ResourceCommand.Declare(directory.intentVersion(), payload));
     }
 
     private void remove(EntityKind kind, String name) {
-        if (directory.isNamed(kind, name)) {
-            send(new EntityId(kind, name), new ResourceCommand.Remove(kind, directory.mandate()));
+        if (directory.hasResource(kind, name)) {
+            send(
+                    new EntityId(kind, name),
+                    new ResourceCommand.Remove(kind, directory.intentVersion()));
         }
     }
 
@@ -255,7 +259,7 @@ final class RoutingPass {
     /** Returns the id of a node, or null if the node is not in the fabric. */
     private @Nullable Subject subject(String node) {
         var member = directory.members().get(node);
-        return member == null || !member.wanted()
+        return member == null || !member.declared()
                 ? null
                 : new Subject(directory.cluster(), member.uid());
     }

@@ -31,14 +31,4 @@ public record BackupHeader(
     public BackupHeader {
         clusterSet = Collections.unmodifiableSortedMap(new TreeMap<>(clusterSet));
     }
-
-    /** Creates the header for a fabric that is in no cluster set. */
-    public BackupHeader(
-            String fabric,
-            RecordPublicKey root,
-            RecordPublicKey authority,
-            Instant takenAt,
-            @Nullable EncryptedKey key) {
-        this(fabric, root, authority, takenAt, key, new TreeMap<>());
-    }
 }

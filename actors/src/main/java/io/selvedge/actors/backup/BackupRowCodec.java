@@ -99,15 +99,15 @@ final class BackupRowCodec {
             if (payload == null) {
                 line.put("bytes", Base64.getEncoder().encodeToString(bytes));
             } else {
-                line.set("says", payload);
+                line.set("payload", payload);
             }
         }
     }
 
     private static Content content(JsonNode line) throws IOException {
         byte[] bytes =
-                line.has("says")
-                        ? JSON.writeValueAsBytes(line.get("says"))
+                line.has("payload")
+                        ? JSON.writeValueAsBytes(line.get("payload"))
                         : Base64.getDecoder().decode(line.required("bytes").asText());
         return new Content(
                 line.required("serializer").intValue(),

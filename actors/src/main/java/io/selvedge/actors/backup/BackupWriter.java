@@ -16,7 +16,7 @@ import java.util.HexFormat;
  */
 public final class BackupWriter {
     static final String FORMAT = "selvedgeAuthorityBackup";
-    static final int VERSION = 1;
+    static final int VERSION = 2;
 
     private final OutputStream out;
     private final MessageDigest digest = Digests.sha256();

@@ -7,7 +7,7 @@ import akka.actor.typed.Behavior;
 import akka.actor.typed.BehaviorInterceptor;
 import akka.actor.typed.TypedActorContext;
 import akka.actor.typed.javadsl.Behaviors;
-import io.selvedge.actors.behavior.EntityMessage.Order;
+import io.selvedge.actors.behavior.EntityMessage.CommandRequest;
 import io.selvedge.actors.behavior.EntityMessage.ProcessNext;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -31,8 +31,8 @@ final class CommandQueue extends BehaviorInterceptor<EntityMessage, EntityMessag
      * Removes and returns the next queued message if it is a command, so that it can be batched
      * with the current command. Otherwise returns null.
      */
-    @Nullable Order pollCommand() {
-        if (waiting.peek() instanceof Order next) {
+    @Nullable CommandRequest pollCommand() {
+        if (waiting.peek() instanceof CommandRequest next) {
             waiting.remove();
             return next;
         }

@@ -16,11 +16,11 @@ import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.persistence.typed.javadsl.RetentionCriteria;
 import akka.persistence.typed.javadsl.SignalHandler;
-import io.selvedge.actors.behavior.EntityMessage.Look;
-import io.selvedge.actors.behavior.EntityMessage.Order;
+import io.selvedge.actors.behavior.EntityMessage.CommandRequest;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
+import io.selvedge.actors.behavior.EntityMessage.QueryReply;
+import io.selvedge.actors.behavior.EntityMessage.QueryRequest;
 import io.selvedge.actors.behavior.EntityMessage.ResendCommands;
-import io.selvedge.actors.behavior.EntityMessage.Sight;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
@@ -116,8 +116,8 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
     public CommandHandler<EntityMessage, E, S> commandHandler() {
         return newCommandHandlerBuilder()
                 .forAnyState()
-                .onCommand(Order.class, this::order)
-                .onCommand(Look.class, this::onQuery)
+                .onCommand(CommandRequest.class, this::order)
+                .onCommand(QueryRequest.class, this::onQuery)
                 .onCommand(ResendCommands.class, (_, _) -> then(Effect().none(), this::resend))
                 .build();
     }
@@ -169,7 +169,7 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
      * that the previous commands produce. All events are persisted in one write, and no reply is
      * sent before that write completes.
      */
-    private Effect<E, S> order(S state, Order first) {
+    private Effect<E, S> order(S state, CommandRequest first) {
         var events = new ArrayList<E>();
         var answers = new ArrayList<Runnable>();
         var current = state;
@@ -189,14 +189,14 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
                 _ -> answers.forEach(Runnable::run));
     }
 
-    private @Nullable Order nextInBatch(List<E> events, List<Runnable> answers) {
+    private @Nullable CommandRequest nextInBatch(List<E> events, List<Runnable> answers) {
         return Math.max(events.size(), answers.size()) < MAX_BATCH_SIZE
                 ? messages.pollCommand()
                 : null;
     }
 
-    private Effect<E, S> onQuery(S state, Look message) {
-        var reply = new Sight(entity.query(state, message.query()));
+    private Effect<E, S> onQuery(S state, QueryRequest message) {
+        var reply = new QueryReply(entity.query(state, message.query()));
         return then(Effect().none(), _ -> message.replyTo().tell(reply));
     }
 

@@ -3,7 +3,6 @@
 package io.selvedge.actors.behavior;
 
 import akka.actor.typed.ActorRef;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityQuery;
@@ -15,25 +14,19 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The message protocol of an entity's actor. The names of the messages that cloud nodes exchange
- * are serializer manifests and must not change.
- */
+/** The message protocol of an entity's actor. */
 public sealed interface EntityMessage {
     /**
      * A command for an entity. If {@code replyTo} is set, the entity replies after all resulting
      * events are persisted.
      */
-    record Order(EntityCommand command, @Nullable ActorRef<Outcome> replyTo)
+    record CommandRequest(EntityCommand command, @Nullable ActorRef<Outcome> replyTo)
             implements EntityMessage, HmacMessage {}
 
-    /**
-     * A read-only query for an entity. The constructor rejects a null query, which is how this
-     * message arrives from older releases.
-     */
-    record Look(EntityQuery<?> query, ActorRef<Sight> replyTo)
+    /** A read-only query for an entity. */
+    record QueryRequest(EntityQuery<?> query, ActorRef<QueryReply> replyTo)
             implements EntityMessage, HmacMessage {
-        public Look {
+        public QueryRequest {
             Objects.requireNonNull(query, "query");
         }
     }
@@ -58,7 +51,7 @@ public sealed interface EntityMessage {
     record Outcome(
             int decided,
             List<String> problems,
-            @JsonProperty("tells") List<CommandEnvelope> outgoing,
+            List<CommandEnvelope> outgoing,
             @Nullable ReportAck receipt)
             implements HmacMessage {
         public Outcome {
@@ -77,8 +70,8 @@ public sealed interface EntityMessage {
     }
 
     /** An entity's reply to a query. */
-    record Sight(QueryResult result) implements HmacMessage {
-        public Sight {
+    record QueryReply(QueryResult result) implements HmacMessage {
+        public QueryReply {
             Objects.requireNonNull(result, "result");
         }
     }

@@ -69,7 +69,7 @@ public final class IntentReconciler {
 
     public IntentReconciler(EntityClient entities, String cluster, RandomGenerator random) {
         this.entities = entities;
-        this.cluster = new EntityId(EntityKind.CLUSTER, cluster);
+        this.cluster = new EntityId(EntityKind.FABRIC, cluster);
         this.random = random;
         this.policies = new PolicyReconciler(entities);
     }
@@ -173,7 +173,7 @@ public final class IntentReconciler {
                                 new CommandEnvelope(
                                         cluster,
                                         new FabricCommand.Prune(
-                                                before.mandate(), new TreeSet<>(part)))));
+                                                before.intentVersion(), new TreeSet<>(part)))));
             }
         }
         return problems;
@@ -217,7 +217,7 @@ public final class IntentReconciler {
     public List<SignedRecord> published() throws NoReplyException, InterruptedException {
         var entityIds = new TreeSet<>(List.of(cluster));
         var directory = directory();
-        entityIds.addAll(directory.named().values());
+        entityIds.addAll(directory.resources().values());
         for (var member : directory.members().values()) {
             var node = new Subject(directory.cluster(), member.uid());
             entityIds.add(new EntityId(EntityKind.NODE, node.toString()));
@@ -230,7 +230,7 @@ public final class IntentReconciler {
             throws NoReplyException, InterruptedException {
         return published(
                 entities,
-                directory().namedOf(EntityKind.MEMBERSHIP).stream()
+                directory().resourcesOf(EntityKind.MEMBERSHIP).stream()
                         .filter(entity -> filter.test(entity.id()))
                         .toList());
     }
@@ -257,7 +257,7 @@ public final class IntentReconciler {
             SortedSet<Cidr> localRoutes,
             SortedSet<String> problems)
             throws NoReplyException, InterruptedException {
-        acked.resume(directory.mandate());
+        acked.resume(directory.intentVersion());
         var randomBytes = new byte[32];
         random.nextBytes(randomBytes);
         var fabricRoutes = router.fabricCommands(directory, localRoutes, Bytes.of(randomBytes));
@@ -289,10 +289,10 @@ public final class IntentReconciler {
             throws NoReplyException, InterruptedException {
         var current = page(FabricMemberIndex.PageQuery.VERSION);
         if (current.directlyFollows(known) && router.isCurrentIn(current)) {
-            acked.follow(known.mandate(), current.mandate());
+            acked.follow(known.intentVersion(), current.intentVersion());
             var commands = router.fabricCommands(known, new TreeSet<>(), Bytes.EMPTY).outgoing();
             if (commands.size() == 1
-                    && commands.getFirst().command() instanceof FabricCommand.Intend change) {
+                    && commands.getFirst().command() instanceof FabricCommand.ApplyIntent change) {
                 readChanges(change, current);
             }
         }
@@ -300,14 +300,14 @@ public final class IntentReconciler {
     }
 
     /** Applies a change to the cached directory, unless the entity's directory differs further. */
-    private void readChanges(FabricCommand.Intend change, FabricMemberIndex current)
+    private void readChanges(FabricCommand.ApplyIntent change, FabricMemberIndex current)
             throws NoReplyException, InterruptedException {
-        if (change.named().stream().anyMatch(each -> each.kind() == EntityKind.MEMBERSHIP)) {
+        if (change.resources().stream().anyMatch(each -> each.kind() == EntityKind.MEMBERSHIP)) {
             return; // The digest does not cover them, so another sender may have named others.
         }
-        var next = known.advancedTo(current, change.named());
-        var unread = new TreeSet<>(change.admitted().keySet());
-        unread.addAll(change.dismissed());
+        var next = known.advancedTo(current, change.resources());
+        var unread = new TreeSet<>(change.addedNodes().keySet());
+        unread.addAll(change.removedNodes());
         while (!unread.isEmpty()) {
             var page = page(FabricMemberIndex.PageQuery.startingAt(unread.first()));
             if (!page.sameVersionAs(current) || !page.members().containsKey(unread.first())) {

@@ -13,10 +13,10 @@ import akka.actor.typed.javadsl.Receive;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.EntityBehavior.Callbacks;
-import io.selvedge.actors.behavior.EntityMessage.Look;
-import io.selvedge.actors.behavior.EntityMessage.Order;
+import io.selvedge.actors.behavior.EntityMessage.CommandRequest;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
-import io.selvedge.actors.behavior.EntityMessage.Sight;
+import io.selvedge.actors.behavior.EntityMessage.QueryReply;
+import io.selvedge.actors.behavior.EntityMessage.QueryRequest;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityQuery;
@@ -96,7 +96,7 @@ public final class LocalEntityClient implements EntityClient, AutoCloseable {
 
     @Override
     public <R extends QueryResult> CompletionStage<R> ask(EntityId entity, EntityQuery<R> query) {
-        return this.<Sight>forward(entity, replyTo -> new Look(query, replyTo))
+        return this.<QueryReply>forward(entity, replyTo -> new QueryRequest(query, replyTo))
                 .thenApply(reply -> query.result().cast(reply.result()));
     }
 
@@ -130,7 +130,7 @@ public final class LocalEntityClient implements EntityClient, AutoCloseable {
     }
 
     private CompletionStage<Outcome> forward(CommandEnvelope envelope) {
-        return forward(envelope.to(), replyTo -> new Order(envelope.command(), replyTo));
+        return forward(envelope.to(), replyTo -> new CommandRequest(envelope.command(), replyTo));
     }
 
     private <T> CompletionStage<T> forward(

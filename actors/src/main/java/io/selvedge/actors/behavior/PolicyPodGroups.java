@@ -20,7 +20,6 @@ import io.selvedge.model.Subject;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -71,7 +70,7 @@ final class PolicyPodGroups {
     /** Returns the desired state of each entity that publishes pods or may have published any. */
     SortedMap<EntityId, Group> update(DesiredState desired, FabricMemberIndex directory) {
         var intent = desired.intent();
-        var cloud = Objects.requireNonNullElse(intent.fabric().cloud(), CloudNetwork.NONE);
+        var cloud = intent.fabric().cloud();
         var now =
                 new Inputs(
                         directory,
@@ -119,7 +118,7 @@ final class PolicyPodGroups {
         var node = now.nodes().get(name);
         Map<String, PodIdentity> pods = null;
         boolean isUndecided = false;
-        if (!member.wanted()) {
+        if (!member.declared()) {
             removed.add(subject);
         } else if (node == null || !now.keys().containsKey(name)) {
             isUndecided = true;

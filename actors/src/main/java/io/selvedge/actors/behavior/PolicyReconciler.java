@@ -120,13 +120,13 @@ public final class PolicyReconciler {
             throws NoReplyException, InterruptedException {
         var problems = new TreeSet<String>();
         if (desired.intent().policies().unknown()
-                || directory.mandate().equals(IntentVersion.NONE)) {
+                || directory.intentVersion().equals(IntentVersion.NONE)) {
             return new Result(problems, true, null);
         }
         var intent = merger.merge(desired.intent().policies(), unconfirmed);
-        if (epoch != directory.mandate().epoch()
+        if (epoch != directory.intentVersion().epoch()
                 || Duration.between(verifiedAt, now).abs().compareTo(VERIFY_INTERVAL) >= 0) {
-            epoch = directory.mandate().epoch();
+            epoch = directory.intentVersion().epoch();
             verifiedAt = now;
             resigned.addAll(groups.takeReturned());
             forgetWritten();

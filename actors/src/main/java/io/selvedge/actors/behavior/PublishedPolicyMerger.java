@@ -67,7 +67,12 @@ final class PublishedPolicyMerger {
             }
         });
         return new PolicyIntent(
-                true, intent.listsAllPods(), policies, intent.namespaces(), intent.podsByNode());
+                true,
+                intent.listsAllPods(),
+                policies,
+                intent.namespaces(),
+                intent.podsByNode(),
+                false);
     }
 
     /** Signals that a snapshot was published without merging, so that it has every deletion. */

@@ -11,10 +11,10 @@ import akka.cluster.sharding.typed.javadsl.EntityRef;
 import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.EntityBehavior.Callbacks;
-import io.selvedge.actors.behavior.EntityMessage.Look;
-import io.selvedge.actors.behavior.EntityMessage.Order;
+import io.selvedge.actors.behavior.EntityMessage.CommandRequest;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
-import io.selvedge.actors.behavior.EntityMessage.Sight;
+import io.selvedge.actors.behavior.EntityMessage.QueryReply;
+import io.selvedge.actors.behavior.EntityMessage.QueryRequest;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
@@ -117,7 +117,9 @@ public final class ShardedEntities implements EntityClient {
         return entity(
                 envelope.to(),
                 entity ->
-                        entity.ask(replyTo -> new Order(envelope.command(), replyTo), ASK_TIMEOUT));
+                        entity.ask(
+                                replyTo -> new CommandRequest(envelope.command(), replyTo),
+                                ASK_TIMEOUT));
     }
 
     @Override
@@ -125,7 +127,8 @@ public final class ShardedEntities implements EntityClient {
         return entity(
                         id,
                         entity ->
-                                entity.<Sight>ask(replyTo -> new Look(query, replyTo), ASK_TIMEOUT))
+                                entity.<QueryReply>ask(
+                                        replyTo -> new QueryRequest(query, replyTo), ASK_TIMEOUT))
                 .thenApply(reply -> query.result().cast(reply.result()));
     }
 
@@ -190,6 +193,6 @@ public final class ShardedEntities implements EntityClient {
     private static void post(ActorSystem<?> system, CommandEnvelope envelope) {
         ClusterSharding.get(system)
                 .entityRefFor(key(envelope.to().kind()), envelope.to().id())
-                .tell(new Order(envelope.command(), null));
+                .tell(new CommandRequest(envelope.command(), null));
     }
 }

@@ -35,12 +35,15 @@ final class SnapshotSchedule {
     /** Returns the number of events between two snapshots of an entity with the given state. */
     static int interval(Object state) {
         return switch (state) {
-            case FabricState.Founded fabric ->
+            case FabricState.Initialized fabric ->
                     scaled(
                             MIN_FABRIC_INTERVAL,
-                            fabric.members().size() + fabric.named().size() / ENTRIES_PER_EVENT);
+                            fabric.members().size()
+                                    + fabric.resources().size() / ENTRIES_PER_EVENT);
             case NodeState node ->
-                    scaled(MIN_INTERVAL, node.past().peers().had().size() / ENTRIES_PER_EVENT);
+                    scaled(
+                            MIN_INTERVAL,
+                            node.retained().peers().current().size() / ENTRIES_PER_EVENT);
             default -> MIN_INTERVAL;
         };
     }

@@ -28,47 +28,47 @@ import org.jspecify.annotations.Nullable;
 public sealed interface FabricCommand extends EntityCommand {
     @Override
     default EntityKind kind() {
-        return EntityKind.CLUSTER;
+        return EntityKind.FABRIC;
     }
 
     /**
      * Applies the changes of an intent, or one chunk of them, to the Fabric entity.
      *
      * @param digest the digest that identifies the intent
-     * @param basis the revision against which the changes were computed; the command is rejected if
-     *     the revision has changed since then
-     * @param whole whether this command completes the intent; if false, more commands follow
-     * @param admitted the uid of each added node, by node name; the uid is empty if the manifest
+     * @param baseRevision the revision against which the changes were computed; the command is
+     *     rejected if the revision has changed since then
+     * @param complete whether this command completes the intent; if false, more commands follow
+     * @param addedNodes the uid of each added node, by node name; the uid is empty if the manifest
      *     has none
-     * @param dismissed the names of the removed nodes
-     * @param named the Communities and services that appear for the first time
-     * @param taken the {@link io.selvedge.actors.fabric.FabricPrefixCandidates} that the
+     * @param removedNodes the names of the removed nodes
+     * @param resources the Communities and services that appear for the first time
+     * @param routedCidrs the {@link io.selvedge.actors.fabric.FabricPrefixCandidates} that the
      *     authority's host already has routes to; used only when the fabric is created
-     * @param chance 32 random bytes, from which the fabric CIDR and node uids are generated
+     * @param randomBytes 32 random bytes, from which the fabric CIDR and node uids are generated
      */
-    record Intend(
+    record ApplyIntent(
             String digest,
-            long basis,
-            boolean whole,
+            long baseRevision,
+            boolean complete,
             FabricIntent fabric,
-            SortedMap<String, String> admitted,
-            SortedSet<String> dismissed,
-            SortedSet<EntityId> named,
-            SortedSet<Cidr> taken,
-            Bytes chance)
+            SortedMap<String, String> addedNodes,
+            SortedSet<String> removedNodes,
+            SortedSet<EntityId> resources,
+            SortedSet<Cidr> routedCidrs,
+            Bytes randomBytes)
             implements FabricCommand {
-        public Intend {
-            admitted = Collections.unmodifiableSortedMap(new TreeMap<>(admitted));
-            dismissed = Collections.unmodifiableSortedSet(new TreeSet<>(dismissed));
-            named = Collections.unmodifiableSortedSet(new TreeSet<>(named));
-            taken = Collections.unmodifiableSortedSet(new TreeSet<>(taken));
+        public ApplyIntent {
+            addedNodes = Collections.unmodifiableSortedMap(new TreeMap<>(addedNodes));
+            removedNodes = Collections.unmodifiableSortedSet(new TreeSet<>(removedNodes));
+            resources = Collections.unmodifiableSortedSet(new TreeSet<>(resources));
+            routedCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(routedCidrs));
         }
 
         /** Describes the command without its random bytes, which must not appear in logs. */
         @Override
         public String toString() {
-            return "Intend[%s, %s, %s, %s, %s]"
-                    .formatted(digest, fabric, admitted, dismissed, named);
+            return "ApplyIntent[%s, %s, %s, %s, %s]"
+                    .formatted(digest, fabric, addedNodes, removedNodes, resources);
         }
     }
 
@@ -88,18 +88,18 @@ public sealed interface FabricCommand extends EntityCommand {
      * Requests a fabric address and pod CIDRs for a node, and reserves its keys. The Fabric entity
      * also answers a repeated request, but ignores a superseded request.
      *
-     * @param mandate the version of the desired state (intent) that declared the node; a request
-     *     with a later version supersedes an earlier request
+     * @param intentVersion the version of the desired state (intent) that declared the node; a
+     *     request with a later version supersedes an earlier request
      */
-    record Allocate(String uid, IntentVersion mandate, NodeAllocationRequest claim)
+    record Allocate(String uid, IntentVersion intentVersion, NodeAllocationRequest claim)
             implements FabricCommand {}
 
     /**
      * Delivers records that the Fabric entity published earlier and that nodes still store, so that
      * the entity can recover any that its journal has lost.
      */
-    record Found(List<SignedRecord> records) implements FabricCommand {
-        public Found {
+    record Recover(List<SignedRecord> records) implements FabricCommand {
+        public Recover {
             records = List.copyOf(records);
         }
     }
@@ -112,7 +112,7 @@ public sealed interface FabricCommand extends EntityCommand {
      * @param version the highest version of the recovered records
      * @param lost the node's recovered allocation, or null if none was found
      */
-    record FallBehind(
+    record ReportLostRecords(
             EntityId entity, RecordVersion version, @Nullable RecoveredNodeAllocation lost)
             implements FabricCommand {}
 }

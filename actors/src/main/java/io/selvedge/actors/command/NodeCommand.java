@@ -14,7 +14,6 @@ import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.Hello;
 import java.time.Instant;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** A command for the Node entity, which manages one node's grant and journals its reports. */
 public sealed interface NodeCommand extends EntityCommand {
@@ -24,14 +23,10 @@ public sealed interface NodeCommand extends EntityCommand {
     }
 
     /** Sets the desired state of the node. */
-    record Declare(IntentVersion mandate, NodeSpec spec) implements NodeCommand {}
+    record Declare(IntentVersion intentVersion, NodeSpec spec) implements NodeCommand {}
 
-    /**
-     * Removes the node from the fabric.
-     *
-     * @param why the reason for the removal, or null if an older release sent the command
-     */
-    record Remove(IntentVersion mandate, @Nullable RemovalReason why) implements NodeCommand {}
+    /** Removes the node from the fabric. */
+    record Remove(IntentVersion intentVersion, RemovalReason reason) implements NodeCommand {}
 
     /**
      * The Fabric entity's acceptance of a node's request for addresses and keys, with the allocated
@@ -49,8 +44,8 @@ public sealed interface NodeCommand extends EntityCommand {
      * Delivers records that the Node entity published earlier and that nodes still store, so that
      * the entity can recover any that its journal has lost.
      */
-    record Found(List<SignedRecord> records) implements NodeCommand {
-        public Found {
+    record Recover(List<SignedRecord> records) implements NodeCommand {
+        public Recover {
             records = List.copyOf(records);
         }
     }
@@ -59,10 +54,10 @@ public sealed interface NodeCommand extends EntityCommand {
      * A node's request to start a new numbering sequence (epoch) for the reports that it sends to
      * the authority.
      */
-    record Open(Hello hello, Instant receivedAt) implements NodeCommand {}
+    record OpenReportEpoch(Hello hello, Instant receivedAt) implements NodeCommand {}
 
     /** Delivers a batch of a node's reports. Batches may arrive out of order and more than once. */
-    record Take(Batch batch, Instant receivedAt) implements NodeCommand {}
+    record AcceptReports(Batch batch, Instant receivedAt) implements NodeCommand {}
 
     /**
      * Acknowledges that the Tunnel entity for a peer has journaled this node's reports up to the

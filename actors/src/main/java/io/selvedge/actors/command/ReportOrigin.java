@@ -4,24 +4,15 @@ package io.selvedge.actors.command;
 
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.model.HybridTimestamp;
-import io.selvedge.model.Report.Way;
-import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import java.time.Instant;
 
 /**
- * The metadata of a tunnel report: the reporting node, the cause and the timestamps.
+ * The metadata of a tunnel report: the reporting node and the timestamps.
  *
- * @param way the path that packets take after the reported change
  * @param at the time on the reporting node's clock
  * @param hlc the time on the fabric's hybrid logical clock
  * @param receivedAt the time on the clock of the cloud node that received the report
  */
 public record ReportOrigin(
-        Subject reporter,
-        ReportId report,
-        Way way,
-        ReportCause cause,
-        Instant at,
-        HybridTimestamp hlc,
-        Instant receivedAt) {}
+        Subject reporter, ReportId report, Instant at, HybridTimestamp hlc, Instant receivedAt) {}

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.command;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.model.Subject;
@@ -21,8 +20,7 @@ public sealed interface TunnelCommand extends EntityCommand {
      *
      * @param peer the node at the other end of the tunnel
      */
-    record DeliverReports(Subject peer, @JsonProperty("said") List<TunnelReport> reports)
-            implements TunnelCommand {
+    record DeliverReports(Subject peer, List<TunnelEvent> reports) implements TunnelCommand {
         public DeliverReports {
             reports = List.copyOf(reports);
             if (reports.isEmpty()) {

@@ -7,8 +7,7 @@ package io.selvedge.actors.entity;
  * Sharding.
  */
 public enum EntityKind {
-    /** The Fabric entity. Journals and the audit API identify it by this name. */
-    CLUSTER,
+    FABRIC,
     NODE,
     TUNNEL,
     SERVICE,

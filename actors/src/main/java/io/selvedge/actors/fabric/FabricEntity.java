@@ -6,9 +6,9 @@ import io.selvedge.actors.allocation.AllocationTable;
 import io.selvedge.actors.allocation.RecoveredNodeAllocation;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.FabricCommand.Allocate;
-import io.selvedge.actors.command.FabricCommand.FallBehind;
-import io.selvedge.actors.command.FabricCommand.Found;
-import io.selvedge.actors.command.FabricCommand.Intend;
+import io.selvedge.actors.command.FabricCommand.ApplyIntent;
+import io.selvedge.actors.command.FabricCommand.Recover;
+import io.selvedge.actors.command.FabricCommand.ReportLostRecords;
 import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityDecision;
@@ -17,23 +17,23 @@ import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.entity.QueryResult;
-import io.selvedge.actors.fabric.FabricEvent.AddressGiven;
+import io.selvedge.actors.fabric.FabricEvent.AddressAllocated;
 import io.selvedge.actors.fabric.FabricEvent.Created;
-import io.selvedge.actors.fabric.FabricEvent.EpochBegun;
-import io.selvedge.actors.fabric.FabricEvent.Intended;
-import io.selvedge.actors.fabric.FabricEvent.IntendedInPart;
-import io.selvedge.actors.fabric.FabricEvent.KeySpent;
-import io.selvedge.actors.fabric.FabricEvent.KeysClaimed;
-import io.selvedge.actors.fabric.FabricEvent.Named;
-import io.selvedge.actors.fabric.FabricEvent.NodeAdmitted;
-import io.selvedge.actors.fabric.FabricEvent.NodeDismissed;
-import io.selvedge.actors.fabric.FabricEvent.PodsClaimed;
-import io.selvedge.actors.fabric.FabricEvent.PodsGiven;
+import io.selvedge.actors.fabric.FabricEvent.EpochStarted;
+import io.selvedge.actors.fabric.FabricEvent.IntentAccepted;
+import io.selvedge.actors.fabric.FabricEvent.IntentPartAccepted;
+import io.selvedge.actors.fabric.FabricEvent.KeyBlocked;
+import io.selvedge.actors.fabric.FabricEvent.KeysRegistered;
+import io.selvedge.actors.fabric.FabricEvent.NodeAdded;
+import io.selvedge.actors.fabric.FabricEvent.NodeRemoved;
+import io.selvedge.actors.fabric.FabricEvent.PodCidrAllocated;
+import io.selvedge.actors.fabric.FabricEvent.PodCidrsClaimed;
 import io.selvedge.actors.fabric.FabricEvent.Published;
 import io.selvedge.actors.fabric.FabricEvent.Recovered;
-import io.selvedge.actors.fabric.FabricState.Founded;
+import io.selvedge.actors.fabric.FabricEvent.ResourceAdded;
+import io.selvedge.actors.fabric.FabricState.Initialized;
 import io.selvedge.actors.fabric.FabricState.Member;
-import io.selvedge.actors.fabric.FabricState.Unborn;
+import io.selvedge.actors.fabric.FabricState.Uninitialized;
 import io.selvedge.actors.publication.PublicationState;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
@@ -61,45 +61,46 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
 
     @Override
     public FabricState empty() {
-        return new Unborn();
+        return new Uninitialized();
     }
 
     @Override
     public EntityDecision<FabricEvent> decide(FabricState state, FabricCommand command) {
         return switch (command) {
-            case Intend intend -> new IntentApplier(signer, intend).decide(state);
+            case ApplyIntent applyIntent -> new IntentApplier(signer, applyIntent).decide(state);
             case Allocate allocate ->
-                    state instanceof Founded founded
-                            ? new NodeAllocator(founded, allocate).decide()
+                    state instanceof Initialized initialized
+                            ? new NodeAllocator(initialized, allocate).decide()
                             : EntityDecision.rejected(
                                     ("cannot allocate addresses for uid %s: the fabric has"
                                                     + " not been created yet")
                                             .formatted(allocate.uid()));
             case FabricCommand.Prune prune -> prune(state, prune);
-            case Found recovered -> recoverRecords(state, recovered);
-            case FallBehind stale -> recoverEntity(state, stale);
+            case Recover recovered -> recoverRecords(state, recovered);
+            case ReportLostRecords stale -> recoverEntity(state, stale);
         };
     }
 
     @Override
     public FabricState evolve(FabricState state, FabricEvent event) {
         return switch (state) {
-            case Unborn _ when event instanceof Created(var cluster, var epoch, var prefix) ->
-                    new Founded(
+            case Uninitialized _
+                    when event instanceof Created(var cluster, var epoch, var prefix) ->
+                    new Initialized(
                             cluster,
                             new AllocationTable(prefix),
                             PublicationState.EMPTY.inEpoch(epoch));
-            case Unborn _ ->
+            case Uninitialized _ ->
                     throw new IllegalArgumentException(
                             "corrupt journal: event precedes the creation of the fabric: " + event);
-            case Founded founded -> evolve(founded, event);
+            case Initialized initialized -> evolve(initialized, event);
         };
     }
 
     @Override
     public List<SignedRecord> currentRecords(FabricState state) {
-        return state instanceof Founded founded
-                ? List.copyOf(founded.published().all())
+        return state instanceof Initialized initialized
+                ? List.copyOf(initialized.published().all())
                 : List.of();
     }
 
@@ -114,53 +115,53 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
     public QueryResult query(FabricState state, EntityQuery<?> query) {
         return switch (query) {
             case FabricMemberIndex.PageQuery page ->
-                    state instanceof Founded founded
-                            ? page.of(founded, MessageChunks.MAX_BYTES)
+                    state instanceof Initialized initialized
+                            ? page.of(initialized, MessageChunks.MAX_BYTES)
                             : FabricMemberIndex.EMPTY;
             case KeyOwnerIndex.Of of ->
-                    state instanceof Founded founded
-                            ? of.in(founded)
+                    state instanceof Initialized initialized
+                            ? of.in(initialized)
                             : new KeyOwnerIndex(new TreeMap<>());
             default -> Entity.super.query(state, query);
         };
     }
 
-    private static Founded evolve(Founded state, FabricEvent event) {
-        var allocations = state.holdings();
+    private static Initialized evolve(Initialized state, FabricEvent event) {
+        var allocations = state.allocations();
         return switch (event) {
             case Created _ ->
                     throw new IllegalArgumentException(
                             "corrupt journal: the fabric is created twice: " + event);
-            case Intended(var revision, var digest, var fabric) ->
+            case IntentAccepted(var revision, var digest, var fabric) ->
                     state.withIntent(revision, digest, fabric);
-            case IntendedInPart(var revision) -> state.withIntent(revision, "", state.intent());
-            case NodeAdmitted(var name, var uid, var revision) ->
+            case IntentPartAccepted(var revision) -> state.withIntent(revision, "", state.intent());
+            case NodeAdded(var name, var uid, var revision) ->
                     state.with(name, new Member(uid, true, revision));
-            case NodeDismissed(var name) -> withNodeRemoved(state, name);
-            case Named(var entity) -> state.with(entity);
-            case FabricEvent.Pruned(var entities) -> state.without(entities);
-            case AddressGiven(var uid, var address) ->
+            case NodeRemoved(var name) -> withNodeRemoved(state, name);
+            case ResourceAdded(var entity) -> state.with(entity);
+            case FabricEvent.ResourcesPruned(var entities) -> state.without(entities);
+            case AddressAllocated(var uid, var address) ->
                     state.with(allocations.withAddress(uid, address));
-            case PodsGiven(var uid, var pods) ->
+            case PodCidrAllocated(var uid, var pods) ->
                     state.with(allocations.withPods(uid, List.of(pods), true));
-            case PodsClaimed(var uid, var version, var pods) ->
+            case PodCidrsClaimed(var uid, var version, var pods) ->
                     state.with(allocations.withClaims(uid, version, pods));
-            case KeysClaimed(var uid, var keys) -> state.with(allocations.withKeys(uid, keys));
-            case KeySpent(var key) -> state.with(allocations.withRevokedKey(key));
-            case EpochBegun(var epoch) -> state.with(state.published().inEpoch(epoch));
+            case KeysRegistered(var uid, var keys) -> state.with(allocations.withKeys(uid, keys));
+            case KeyBlocked(var key) -> state.with(allocations.withRevokedKey(key));
+            case EpochStarted(var epoch) -> state.with(state.published().inEpoch(epoch));
             case Recovered(var record) -> state.with(state.published().recovered(record));
             case Published(var record) -> state.with(state.published().with(record));
         };
     }
 
-    private static Founded withNodeRemoved(Founded state, String name) {
+    private static Initialized withNodeRemoved(Initialized state, String name) {
         var member = state.members().get(name);
         if (member == null) {
             throw new IllegalArgumentException(
                     "corrupt journal: removal of a node that was never added: " + name);
         }
         return state.with(name, new Member(member.uid(), false, member.revision()))
-                .with(state.holdings().withoutClaims(member.uid()));
+                .with(state.allocations().withoutClaims(member.uid()));
     }
 
     /**
@@ -168,15 +169,16 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
      * the fabric is recreated from its published settings. If the journal was restored from a
      * backup, only the missing records are added.
      */
-    private EntityDecision<FabricEvent> recoverRecords(FabricState state, Found command) {
+    private EntityDecision<FabricEvent> recoverRecords(FabricState state, Recover command) {
         var builder = new DecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
         for (var record : command.records()) {
             record.decode()
                     .filter(_ -> record.header().writer().equals(signer.key()))
                     .ifPresent(decoded -> recover(builder, record, decoded));
         }
-        if (builder.state() instanceof Founded founded && founded.published().isStale()) {
-            builder.emit(new EpochBegun(founded.published().found() + 1));
+        if (builder.state() instanceof Initialized initialized
+                && initialized.published().isStale()) {
+            builder.emit(new EpochStarted(initialized.published().recoveredEpoch() + 1));
         }
         return FabricPublisher.republishSettings(signer, builder).build();
     }
@@ -185,65 +187,70 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
             DecisionBuilder<FabricEvent, FabricState> builder,
             SignedRecord record,
             DecodedRecord decoded) {
-        if (builder.state() instanceof Unborn && decoded.payload() instanceof FabricSettings lost) {
+        if (builder.state() instanceof Uninitialized
+                && decoded.payload() instanceof FabricSettings lost) {
             long epoch = record.version().epoch() + 1;
             builder.emit(new Created(lost.cluster(), epoch, lost.fabricCidr()));
         }
-        if (!(builder.state() instanceof Founded founded)) {
+        if (!(builder.state() instanceof Initialized initialized)) {
             return;
         }
         if (decoded.payload() instanceof Revocation(var key, _, var holder)) {
-            if (!founded.holdings().recordKeys().containsKey(key)) {
-                builder.emit(new KeySpent(key));
+            if (!initialized.allocations().recordKeys().containsKey(key)) {
+                builder.emit(new KeyBlocked(key));
             }
             if (holder != null) {
                 restoreAllocation(
-                        builder, founded.holdings(), holder.node().uid(), holder.fabricAddress());
+                        builder,
+                        initialized.allocations(),
+                        holder.node().uid(),
+                        holder.fabricAddress());
             }
-        } else if (founded.published().lacks(record)) {
+        } else if (initialized.published().lacks(record)) {
             builder.emit(new Recovered(record));
         }
     }
 
     private EntityDecision<FabricEvent> prune(FabricState state, FabricCommand.Prune command) {
         var builder = new DecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
-        if (state instanceof Founded founded
+        if (state instanceof Initialized initialized
                 && command.version()
                         .equals(
                                 new IntentVersion(
-                                        founded.published().epoch(), founded.revision()))) {
+                                        initialized.published().epoch(), initialized.revision()))) {
             var listed =
                     command.entities().stream()
-                            .filter(each -> founded.named().containsKey(each.toString()))
+                            .filter(each -> initialized.resources().containsKey(each.toString()))
                             .toList();
             if (!listed.isEmpty()) {
-                builder.emit(new FabricEvent.Pruned(listed));
+                builder.emit(new FabricEvent.ResourcesPruned(listed));
             }
         }
         return builder.build();
     }
 
-    private EntityDecision<FabricEvent> recoverEntity(FabricState state, FallBehind command) {
+    private EntityDecision<FabricEvent> recoverEntity(
+            FabricState state, ReportLostRecords command) {
         var builder = new DecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
-        if (!(state instanceof Founded founded)) {
+        if (!(state instanceof Initialized initialized)) {
             return EntityDecision.rejected(
                     ("cannot recover the records of %s yet: the fabric's own records"
                                     + " have not been recovered")
                             .formatted(command.entity()));
         }
         var entity = command.entity();
-        boolean isNamed =
+        boolean hasResource =
                 entity.kind() == EntityKind.COMMUNITY
                         || entity.kind() == EntityKind.SERVICE
                         || entity.kind() == EntityKind.MEMBERSHIP;
-        if (isNamed && !founded.named().containsKey(entity.toString())) {
-            builder.emit(new Named(entity));
+        if (hasResource && !initialized.resources().containsKey(entity.toString())) {
+            builder.emit(new ResourceAdded(entity));
         }
         if (command.lost() != null) {
-            restoreAllocation(builder, founded, command.lost());
+            restoreAllocation(builder, initialized, command.lost());
         }
-        if (command.version().epoch() >= founded.published().epoch()) {
-            builder.emit(new EpochBegun(command.version().epoch() + 1));
+        if (command.version().epoch() >= initialized.published().epoch()) {
+            builder.emit(new EpochStarted(command.version().epoch() + 1));
         }
         return FabricPublisher.republishSettings(signer, builder).build();
     }
@@ -254,22 +261,23 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
      */
     private static void restoreAllocation(
             DecisionBuilder<FabricEvent, FabricState> builder,
-            Founded founded,
+            Initialized initialized,
             RecoveredNodeAllocation lost) {
-        var allocations = founded.holdings();
+        var allocations = initialized.allocations();
         String uid = lost.uid();
-        if (!founded.members().containsKey(lost.name()) && !hasUid(founded.members(), uid)) {
-            builder.emit(new NodeAdmitted(lost.name(), uid, founded.revision()));
+        if (!initialized.members().containsKey(lost.name())
+                && !hasUid(initialized.members(), uid)) {
+            builder.emit(new NodeAdded(lost.name(), uid, initialized.revision()));
         }
-        restoreAllocation(builder, allocations, uid, lost.had().fabricAddress());
-        for (var pods : Cidr.widest(lost.had().podCidrs())) {
-            if (allocations.overlappingPods(pods).isEmpty() && isInPool(founded, pods)) {
-                builder.emit(new PodsGiven(uid, pods));
+        restoreAllocation(builder, allocations, uid, lost.allocation().fabricAddress());
+        for (var pods : Cidr.widest(lost.allocation().podCidrs())) {
+            if (allocations.overlappingPods(pods).isEmpty() && isInPool(initialized, pods)) {
+                builder.emit(new PodCidrAllocated(uid, pods));
             }
         }
         if (!allocations.recordKeys().containsKey(lost.keys().recordKey())
                 && !allocations.ikeKeys().containsKey(lost.keys().ikeKey())) {
-            builder.emit(new KeysClaimed(uid, lost.keys()));
+            builder.emit(new KeysRegistered(uid, lost.keys()));
         }
     }
 
@@ -279,9 +287,9 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
             String uid,
             IpAddress address) {
         if (!allocations.addresses().containsKey(uid)
-                && !allocations.given().containsKey(address)
+                && !allocations.addressOwners().containsKey(address)
                 && allocations.fabricCidr().contains(address)) {
-            builder.emit(new AddressGiven(uid, address));
+            builder.emit(new AddressAllocated(uid, address));
         }
     }
 
@@ -293,8 +301,8 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
      * Returns whether a pod CIDR is within a pod pool. If the pools are unknown because the journal
      * was lost, every CIDR is assumed to be from a pool.
      */
-    private static boolean isInPool(Founded founded, Cidr pods) {
-        var intent = founded.intent();
+    private static boolean isInPool(Initialized initialized, Cidr pods) {
+        var intent = initialized.intent();
         return intent == null
                 || intent.podPools().stream().anyMatch(pool -> pool.cidr().contains(pods));
     }

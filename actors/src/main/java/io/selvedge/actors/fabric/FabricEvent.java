@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.fabric;
 
-import com.fasterxml.jackson.annotation.JsonSubTypes;
-import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.IntentVersion;
@@ -17,28 +15,7 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/**
- * A journaled event of the Fabric entity. Class and field names are stored in the journal, so
- * subtypes and fields may be added but never renamed or removed.
- */
-@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "event")
-@JsonSubTypes({
-    @JsonSubTypes.Type(name = "created", value = FabricEvent.Created.class),
-    @JsonSubTypes.Type(name = "intended", value = FabricEvent.Intended.class),
-    @JsonSubTypes.Type(name = "intended-in-part", value = FabricEvent.IntendedInPart.class),
-    @JsonSubTypes.Type(name = "node-admitted", value = FabricEvent.NodeAdmitted.class),
-    @JsonSubTypes.Type(name = "node-dismissed", value = FabricEvent.NodeDismissed.class),
-    @JsonSubTypes.Type(name = "named", value = FabricEvent.Named.class),
-    @JsonSubTypes.Type(name = "pruned", value = FabricEvent.Pruned.class),
-    @JsonSubTypes.Type(name = "address-given", value = FabricEvent.AddressGiven.class),
-    @JsonSubTypes.Type(name = "pods-given", value = FabricEvent.PodsGiven.class),
-    @JsonSubTypes.Type(name = "pods-claimed", value = FabricEvent.PodsClaimed.class),
-    @JsonSubTypes.Type(name = "keys-claimed", value = FabricEvent.KeysClaimed.class),
-    @JsonSubTypes.Type(name = "key-spent", value = FabricEvent.KeySpent.class),
-    @JsonSubTypes.Type(name = "epoch-begun", value = FabricEvent.EpochBegun.class),
-    @JsonSubTypes.Type(name = "recovered", value = FabricEvent.Recovered.class),
-    @JsonSubTypes.Type(name = "published", value = FabricEvent.Published.class)
-})
+/** A journaled event of the Fabric entity. Class and field names are stored in the journal. */
 public sealed interface FabricEvent {
     /** The fabric was created, and the CIDR for its fabric addresses was chosen. */
     record Created(String cluster, long epoch, Cidr fabricCidr) implements FabricEvent {}
@@ -47,68 +24,69 @@ public sealed interface FabricEvent {
      * The Fabric entity accepted a complete new version of the desired state (intent), which is now
      * the current version.
      */
-    record Intended(long revision, String digest, FabricIntent fabric) implements FabricEvent {}
+    record IntentAccepted(long revision, String digest, FabricIntent fabric)
+            implements FabricEvent {}
 
     /**
      * The Fabric entity accepted one chunk of a membership change that is too large for one
      * message. The new desired state (intent) becomes current only when the final chunk is
      * accepted.
      */
-    record IntendedInPart(long revision) implements FabricEvent {}
+    record IntentPartAccepted(long revision) implements FabricEvent {}
 
     /**
      * A node was added to the fabric. The node's name remains bound to this uid, even if the node
      * is removed and added again.
      */
-    record NodeAdmitted(String name, String uid, long revision) implements FabricEvent {}
+    record NodeAdded(String name, String uid, long revision) implements FabricEvent {}
 
     /**
      * A node was removed from the fabric. The pod CIDRs from its manifest are released, but its
      * fabric address and its pod CIDRs from pools remain reserved.
      */
-    record NodeDismissed(String name) implements FabricEvent {}
+    record NodeRemoved(String name) implements FabricEvent {}
 
     /** A Community or service was seen for the first time and added to the directory. */
-    record Named(EntityId entity) implements FabricEvent {}
+    record ResourceAdded(EntityId entity) implements FabricEvent {}
 
     /** Removed Services were dropped from the directory. Their entities retain their state. */
-    record Pruned(List<EntityId> entities) implements FabricEvent {}
+    record ResourcesPruned(List<EntityId> entities) implements FabricEvent {}
 
     /**
      * A fabric address was allocated to a node. The address is never reassigned to another node.
      */
-    record AddressGiven(String uid, IpAddress address) implements FabricEvent {}
+    record AddressAllocated(String uid, IpAddress address) implements FabricEvent {}
 
     /**
      * A pod CIDR was allocated to a node from a pod pool. The CIDR is never reassigned to another
      * node.
      */
-    record PodsGiven(String uid, Cidr podCidr) implements FabricEvent {}
+    record PodCidrAllocated(String uid, Cidr podCidr) implements FabricEvent {}
 
     /**
      * The pod CIDRs in a node's manifest were allocated to the node. They replace the pod CIDRs
      * from its previous manifest.
      *
-     * @param mandate the version of the desired state (intent) that contains the manifest
+     * @param intentVersion the version of the desired state (intent) that contains the manifest
      */
-    record PodsClaimed(String uid, IntentVersion mandate, SortedSet<Cidr> podCidrs)
+    record PodCidrsClaimed(String uid, IntentVersion intentVersion, SortedSet<Cidr> podCidrs)
             implements FabricEvent {
-        public PodsClaimed {
+        public PodCidrsClaimed {
             podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
         }
     }
 
     /** Public keys were permanently assigned to a node. */
-    record KeysClaimed(String uid, NodeKeys keys) implements FabricEvent {}
+    record KeysRegistered(String uid, NodeKeys keys) implements FabricEvent {}
 
     /** A revoked key whose node is unknown was blocked, so that no node can register it again. */
-    record KeySpent(RecordPublicKey key) implements FabricEvent {}
+    record KeyBlocked(RecordPublicKey key) implements FabricEvent {}
 
     /**
      * The authority increased its epoch, the major part of record versions. Records published from
      * now on therefore supersede all earlier records.
      */
-    record EpochBegun(long epoch) implements FabricEvent {}
+    record EpochStarted(long epoch) implements FabricEvent {}
 
     /** A record that was missing from a restored journal was recovered from the fabric. */
     record Recovered(SignedRecord record) implements FabricEvent {}

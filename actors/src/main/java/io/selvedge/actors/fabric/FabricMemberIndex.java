@@ -9,7 +9,7 @@ import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.entity.QueryResult;
-import io.selvedge.actors.fabric.FabricState.Founded;
+import io.selvedge.actors.fabric.FabricState.Initialized;
 import io.selvedge.actors.fabric.FabricState.Member;
 import io.selvedge.model.PersistentSortedMap;
 import java.util.Collection;
@@ -28,21 +28,21 @@ import java.util.stream.Stream;
  *
  * <p>The directory is read page by page. Each page is an incomplete instance of this record.
  *
- * @param mandate the current intent version, or {@link IntentVersion#NONE} if the fabric has not
- *     been created
+ * @param intentVersion the current intent version, or {@link IntentVersion#NONE} if the fabric has
+ *     not been created
  * @param digest the digest of the current intent; empty while an intent is only partly applied
  * @param size the total number of nodes, Communities and services on all pages
  * @param members all nodes by name, including removed nodes
- * @param named the Communities and services that were declared and not pruned, keyed by {@code kind
- *     name}
+ * @param resources the Communities and services that were declared and not pruned, keyed by {@code
+ *     kind name}
  */
 public record FabricMemberIndex(
         String cluster,
-        IntentVersion mandate,
+        IntentVersion intentVersion,
         String digest,
         int size,
         SortedMap<String, Member> members,
-        SortedMap<String, EntityId> named)
+        SortedMap<String, EntityId> resources)
         implements QueryResult {
     /** The empty directory of a fabric that has not been created. */
     public static final FabricMemberIndex EMPTY =
@@ -50,12 +50,12 @@ public record FabricMemberIndex(
 
     public FabricMemberIndex {
         members = PersistentSortedMap.copyOf(members);
-        named = PersistentSortedMap.copyOf(named);
+        resources = PersistentSortedMap.copyOf(resources);
     }
 
     /**
      * A query for the directory page that starts after the given node name and the given key of
-     * {@link FabricMemberIndex#named}.
+     * {@link FabricMemberIndex#resources}.
      */
     public record PageQuery(String node, String entity) implements EntityQuery<FabricMemberIndex> {
         public static final PageQuery FIRST = new PageQuery("", "");
@@ -75,27 +75,27 @@ public record FabricMemberIndex(
             return FabricMemberIndex.class;
         }
 
-        FabricMemberIndex of(Founded state, int max) {
+        FabricMemberIndex of(Initialized state, int max) {
             var rest =
                     Stream.<Map.Entry<String, ?>>concat(
                             state.members().tailMap(node, false).entrySet().stream(),
-                            state.named().tailMap(entity, false).entrySet().stream());
+                            state.resources().tailMap(entity, false).entrySet().stream());
             var members = new TreeMap<String, Member>();
-            var named = new TreeMap<String, EntityId>();
+            var resources = new TreeMap<String, EntityId>();
             for (var each : MessageChunks.first(rest.iterator(), PageQuery::size, max)) {
                 if (each.getValue() instanceof Member member) {
                     members.put(each.getKey(), member);
                 } else if (each.getValue() instanceof EntityId id) {
-                    named.put(each.getKey(), id);
+                    resources.put(each.getKey(), id);
                 }
             }
             return new FabricMemberIndex(
                     state.cluster(),
                     new IntentVersion(state.published().epoch(), state.revision()),
                     state.digest(),
-                    state.members().size() + state.named().size(),
+                    state.members().size() + state.resources().size(),
                     members,
-                    named);
+                    resources);
         }
 
         private static int size(Map.Entry<String, ?> entry) {
@@ -107,7 +107,7 @@ public record FabricMemberIndex(
 
     @JsonIgnore
     public boolean isComplete() {
-        return members.size() + named.size() == size;
+        return members.size() + resources.size() == size;
     }
 
     /**
@@ -115,7 +115,7 @@ public record FabricMemberIndex(
      * which indicates that the directory has not changed.
      */
     public boolean sameVersionAs(FabricMemberIndex other) {
-        return mandate.equals(other.mandate)
+        return intentVersion.equals(other.intentVersion)
                 && digest.equals(other.digest)
                 && size == other.size
                 && cluster.equals(other.cluster);
@@ -124,8 +124,8 @@ public record FabricMemberIndex(
     /** Returns whether exactly one intent has been accepted since an earlier directory. */
     public boolean directlyFollows(FabricMemberIndex earlier) {
         return cluster.equals(earlier.cluster)
-                && mandate.epoch() == earlier.mandate.epoch()
-                && mandate.revision() == earlier.mandate.revision() + 1;
+                && intentVersion.epoch() == earlier.intentVersion.epoch()
+                && intentVersion.revision() == earlier.intentVersion.revision() + 1;
     }
 
     /**
@@ -133,18 +133,19 @@ public record FabricMemberIndex(
      * page. The caller must add the pages with the nodes that have changed.
      */
     public FabricMemberIndex advancedTo(FabricMemberIndex later, Set<EntityId> added) {
-        var more = PersistentSortedMap.copyOf(named);
+        var more = PersistentSortedMap.copyOf(resources);
         for (var entity : added) {
             more = more.with(entity.toString(), entity);
         }
         return new FabricMemberIndex(
-                cluster, later.mandate, later.digest, later.size, members, more);
+                cluster, later.intentVersion, later.digest, later.size, members, more);
     }
 
     /** Returns the entities of one kind that were ever declared, without visiting the others. */
-    public Collection<EntityId> namedOf(EntityKind kind) {
+    public Collection<EntityId> resourcesOf(EntityKind kind) {
         var prefix = new EntityId(kind, "").toString();
-        return PersistentSortedMap.withPrefix(PersistentSortedMap.copyOf(named), prefix).values();
+        return PersistentSortedMap.withPrefix(PersistentSortedMap.copyOf(resources), prefix)
+                .values();
     }
 
     /** Returns the names of the nodes that differ in an earlier directory. */
@@ -155,32 +156,34 @@ public record FabricMemberIndex(
 
     /** Returns the named entities that only this directory or only an earlier directory has. */
     public List<EntityId> changedEntities(FabricMemberIndex earlier) {
-        return PersistentSortedMap.copyOf(named)
-                .changedKeys(PersistentSortedMap.copyOf(earlier.named))
+        return PersistentSortedMap.copyOf(resources)
+                .changedKeys(PersistentSortedMap.copyOf(earlier.resources))
                 .stream()
-                .map(key -> Objects.requireNonNullElse(named.get(key), earlier.named.get(key)))
+                .map(key ->
+                        Objects.requireNonNullElse(resources.get(key), earlier.resources.get(key)))
                 .toList();
     }
 
     /** Returns whether a Community, service or membership was ever declared. */
-    public boolean isNamed(EntityKind kind, String name) {
-        return named.containsKey(new EntityId(kind, name).toString());
+    public boolean hasResource(EntityKind kind, String name) {
+        return resources.containsKey(new EntityId(kind, name).toString());
     }
 
     /** Returns the query for the next page of the directory. */
     public PageQuery next() {
         return new PageQuery(
-                members.isEmpty() ? "" : members.lastKey(), named.isEmpty() ? "" : named.lastKey());
+                members.isEmpty() ? "" : members.lastKey(),
+                resources.isEmpty() ? "" : resources.lastKey());
     }
 
     /** Returns this directory merged with a page of the same version. */
     public FabricMemberIndex with(FabricMemberIndex page) {
         return new FabricMemberIndex(
                 cluster,
-                mandate,
+                intentVersion,
                 digest,
                 size,
                 PersistentSortedMap.copyOf(members).withAll(page.members),
-                PersistentSortedMap.copyOf(named).withAll(page.named));
+                PersistentSortedMap.copyOf(resources).withAll(page.resources));
     }
 }

@@ -4,12 +4,8 @@ package io.selvedge.actors.fabric;
 
 import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.fabric.FabricEvent.Published;
-import io.selvedge.actors.fabric.FabricState.Founded;
+import io.selvedge.actors.fabric.FabricState.Initialized;
 import io.selvedge.actors.publication.PublicationBuilder;
-import io.selvedge.model.Bytes;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
@@ -18,7 +14,6 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.Signer;
 import java.util.List;
-import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +33,8 @@ final class FabricPublisher {
      */
     static DecisionBuilder<FabricEvent, FabricState> republishSettings(
             Signer signer, DecisionBuilder<FabricEvent, FabricState> builder) {
-        return builder.state() instanceof Founded founded && publishedSettings(founded) != null
+        return builder.state() instanceof Initialized initialized
+                        && publishedSettings(initialized) != null
                 ? settings(signer, builder)
                 : builder;
     }
@@ -50,7 +46,7 @@ final class FabricPublisher {
      */
     static DecisionBuilder<FabricEvent, FabricState> settings(
             Signer signer, DecisionBuilder<FabricEvent, FabricState> builder) {
-        if (!(builder.state() instanceof Founded state) || state.intent() == null) {
+        if (!(builder.state() instanceof Initialized state) || state.intent() == null) {
             return builder;
         }
         var subject = subject(state);
@@ -67,7 +63,7 @@ final class FabricPublisher {
      * Returns the fabric settings to publish. While a large change of the desired state is still
      * arriving in chunks, returns the previously published settings.
      */
-    private static FabricSettings settings(Founded state, FabricIntent intent) {
+    private static FabricSettings settings(Initialized state, FabricIntent intent) {
         var known = publishedSettings(state);
         if (known != null && state.digest().isEmpty()) {
             return known;
@@ -76,36 +72,35 @@ final class FabricPublisher {
                 state.cluster(),
                 intent.clusterCidrs(),
                 intent.serviceCidrs(),
-                state.holdings().fabricCidr(),
+                state.allocations().fabricCidr(),
                 connectors(state, intent),
                 MTU,
-                Bytes.EMPTY,
-                Objects.requireNonNullElse(intent.cloud(), CloudNetwork.NONE),
-                Objects.requireNonNullElse(intent.ports(), ConnectorPorts.DEFAULT),
-                Objects.requireNonNullElse(intent.dns(), FabricDns.DEFAULT));
+                intent.cloud(),
+                intent.ports(),
+                intent.dns());
     }
 
     private static SortedMap<Subject, List<IpAddress>> connectors(
-            Founded state, FabricIntent intent) {
+            Initialized state, FabricIntent intent) {
         var connectors = new TreeMap<Subject, List<IpAddress>>();
         intent.connectors()
                 .forEach((name, addresses) -> {
                     var member = state.members().get(name);
-                    if (member != null && member.wanted()) {
+                    if (member != null && member.declared()) {
                         connectors.put(new Subject(state.cluster(), member.uid()), addresses);
                     }
                 });
         return connectors;
     }
 
-    private static @Nullable FabricSettings publishedSettings(Founded state) {
+    private static @Nullable FabricSettings publishedSettings(Initialized state) {
         return state.published().payload(RecordType.FABRIC_SETTINGS, subject(state))
                         instanceof FabricSettings known
                 ? known
                 : null;
     }
 
-    private static Subject subject(Founded state) {
+    private static Subject subject(Initialized state) {
         return new Subject(state.cluster(), "fabric");
     }
 }

@@ -2,9 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.fabric;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.annotation.JsonSubTypes;
-import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.selvedge.actors.allocation.AllocationTable;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.publication.PublicationState;
@@ -18,17 +15,12 @@ import org.pcollections.TreePMap;
  * The immutable state of the Fabric entity. It uses persistent collections, so updates are cheap
  * even for a large fabric. Class and field names are stored in snapshots.
  */
-@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "state")
-@JsonSubTypes({
-    @JsonSubTypes.Type(name = "unborn", value = FabricState.Unborn.class),
-    @JsonSubTypes.Type(name = "founded", value = FabricState.Founded.class)
-})
 public sealed interface FabricState {
     /**
      * The state of the Fabric entity before the fabric has been created, which happens when the
      * first desired state arrives.
      */
-    record Unborn() implements FabricState {}
+    record Uninitialized() implements FabricState {}
 
     /**
      * The state of the Fabric entity after the fabric has been created.
@@ -36,70 +28,70 @@ public sealed interface FabricState {
      * @param digest the digest of the current intent; empty while an intent is only partly applied
      * @param intent the current fabric settings, or null until the first settings are journaled
      * @param members all nodes by name, including removed nodes
-     * @param named the Communities and services that were declared and not pruned, keyed by {@code
-     *     kind name}
-     * @param holdings the addresses, pod CIDRs and keys that are allocated to nodes
+     * @param resources the Communities and services that were declared and not pruned, keyed by
+     *     {@code kind name}
+     * @param allocations the addresses, pod CIDRs and keys that are allocated to nodes
      */
-    record Founded(
+    record Initialized(
             String cluster,
             long revision,
             String digest,
             @Nullable FabricIntent intent,
             PSortedMap<String, Member> members,
-            PSortedMap<String, EntityId> named,
-            AllocationTable holdings,
-            @JsonProperty("stand") PublicationState published)
+            PSortedMap<String, EntityId> resources,
+            AllocationTable allocations,
+            PublicationState published)
             implements FabricState {
-        Founded(String cluster, AllocationTable holdings, PublicationState published) {
-            this(cluster, 0, "", null, TreePMap.empty(), TreePMap.empty(), holdings, published);
+        Initialized(String cluster, AllocationTable allocations, PublicationState published) {
+            this(cluster, 0, "", null, TreePMap.empty(), TreePMap.empty(), allocations, published);
         }
 
-        Founded withIntent(long next, String nextDigest, @Nullable FabricIntent fabric) {
-            return new Founded(
-                    cluster, next, nextDigest, fabric, members, named, holdings, published);
+        Initialized withIntent(long next, String nextDigest, @Nullable FabricIntent fabric) {
+            return new Initialized(
+                    cluster, next, nextDigest, fabric, members, resources, allocations, published);
         }
 
-        Founded with(String name, Member member) {
-            return new Founded(
+        Initialized with(String name, Member member) {
+            return new Initialized(
                     cluster,
                     revision,
                     digest,
                     intent,
                     members.plus(name, member),
-                    named,
-                    holdings,
+                    resources,
+                    allocations,
                     published);
         }
 
-        Founded with(EntityId entity) {
-            var more = named.plus(entity.toString(), entity);
-            return new Founded(
-                    cluster, revision, digest, intent, members, more, holdings, published);
+        Initialized with(EntityId entity) {
+            var more = resources.plus(entity.toString(), entity);
+            return new Initialized(
+                    cluster, revision, digest, intent, members, more, allocations, published);
         }
 
-        Founded without(List<EntityId> entities) {
-            var rest = named.minusAll(entities.stream().map(EntityId::toString).toList());
-            return new Founded(
-                    cluster, revision, digest, intent, members, rest, holdings, published);
+        Initialized without(List<EntityId> entities) {
+            var rest = resources.minusAll(entities.stream().map(EntityId::toString).toList());
+            return new Initialized(
+                    cluster, revision, digest, intent, members, rest, allocations, published);
         }
 
-        Founded with(AllocationTable changed) {
-            return new Founded(
-                    cluster, revision, digest, intent, members, named, changed, published);
+        Initialized with(AllocationTable changed) {
+            return new Initialized(
+                    cluster, revision, digest, intent, members, resources, changed, published);
         }
 
-        Founded with(PublicationState changed) {
-            return new Founded(
-                    cluster, revision, digest, intent, members, named, holdings, changed);
+        Initialized with(PublicationState changed) {
+            return new Initialized(
+                    cluster, revision, digest, intent, members, resources, allocations, changed);
         }
     }
 
     /**
      * The membership of one node in the fabric, stored under the node's name.
      *
-     * @param wanted whether the current desired state (intent) declares the node; false for a
+     * @param declared whether the current desired state (intent) declares the node; false for a
      *     removed node
      * @param revision the intent revision that added the node, or added it again after a removal
      */
-    record Member(String uid, boolean wanted, long revision) {}
+    record Member(String uid, boolean declared, long revision) {}
 }

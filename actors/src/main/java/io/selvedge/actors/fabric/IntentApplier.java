@@ -2,18 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.fabric;
 
-import io.selvedge.actors.command.FabricCommand.Intend;
+import io.selvedge.actors.command.FabricCommand.ApplyIntent;
 import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.EntityDecision;
 import io.selvedge.actors.fabric.FabricEvent.Created;
-import io.selvedge.actors.fabric.FabricEvent.EpochBegun;
-import io.selvedge.actors.fabric.FabricEvent.Intended;
-import io.selvedge.actors.fabric.FabricEvent.IntendedInPart;
-import io.selvedge.actors.fabric.FabricEvent.Named;
-import io.selvedge.actors.fabric.FabricEvent.NodeAdmitted;
-import io.selvedge.actors.fabric.FabricEvent.NodeDismissed;
-import io.selvedge.actors.fabric.FabricState.Founded;
-import io.selvedge.actors.fabric.FabricState.Unborn;
+import io.selvedge.actors.fabric.FabricEvent.EpochStarted;
+import io.selvedge.actors.fabric.FabricEvent.IntentAccepted;
+import io.selvedge.actors.fabric.FabricEvent.IntentPartAccepted;
+import io.selvedge.actors.fabric.FabricEvent.NodeAdded;
+import io.selvedge.actors.fabric.FabricEvent.NodeRemoved;
+import io.selvedge.actors.fabric.FabricEvent.ResourceAdded;
+import io.selvedge.actors.fabric.FabricState.Initialized;
+import io.selvedge.actors.fabric.FabricState.Uninitialized;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.replication.record.Sha256;
@@ -37,9 +37,9 @@ final class IntentApplier {
     private static final int UID_SIZE = 32;
 
     private final Signer signer;
-    private final Intend command;
+    private final ApplyIntent command;
 
-    IntentApplier(Signer signer, Intend command) {
+    IntentApplier(Signer signer, ApplyIntent command) {
         this.signer = signer;
         this.command = command;
     }
@@ -48,17 +48,17 @@ final class IntentApplier {
         var builder =
                 new DecisionBuilder<FabricEvent, FabricState>(
                         state, new FabricEntity(signer)::evolve);
-        if (state instanceof Unborn && !create(builder)) {
+        if (state instanceof Uninitialized && !create(builder)) {
             return builder.build();
         }
-        if (builder.state() instanceof Founded founded) {
-            String validationError = validationError(founded);
+        if (builder.state() instanceof Initialized initialized) {
+            String validationError = validationError(initialized);
             if (validationError != null) {
                 builder.warn(validationError);
                 return builder.build();
             }
-            applyChanges(builder, founded);
-            if (command.whole()) {
+            applyChanges(builder, initialized);
+            if (command.complete()) {
                 FabricPublisher.settings(signer, builder);
             }
         }
@@ -79,7 +79,7 @@ final class IntentApplier {
             return true;
         }
         var taken = otherCidrs();
-        taken.addAll(command.taken());
+        taken.addAll(command.routedCidrs());
         var free =
                 FabricPrefixCandidates.all().stream()
                         .filter(prefix -> !overlapsAny(prefix, taken))
@@ -91,12 +91,12 @@ final class IntentApplier {
                             + " route; free one of these prefixes or set spec.fabricCIDR");
             return false;
         }
-        int choice = Math.floorMod(command.chance().longAt(0), free.size());
+        int choice = Math.floorMod(command.randomBytes().longAt(0), free.size());
         builder.emit(new Created(command.fabric().cluster(), FIRST_EPOCH, free.get(choice)));
         return true;
     }
 
-    private @Nullable String validationError(Founded state) {
+    private @Nullable String validationError(Initialized state) {
         String requested = command.fabric().cluster();
         if (!requested.equals(state.cluster())) {
             return ("the Fabric is named %s, but this authority manages fabric %s; restore"
@@ -104,12 +104,13 @@ final class IntentApplier {
                             + " directory")
                     .formatted(requested, state.cluster());
         }
-        if (!command.digest().equals(state.digest()) && command.basis() != state.revision()) {
+        if (!command.digest().equals(state.digest())
+                && command.baseRevision() != state.revision()) {
             return ("the intent is based on revision %d, but the current revision is %d;"
                             + " read the intent again")
-                    .formatted(command.basis(), state.revision());
+                    .formatted(command.baseRevision(), state.revision());
         }
-        var prefix = state.holdings().fabricCidr();
+        var prefix = state.allocations().fabricCidr();
         var requestedCidr = command.fabric().fabricCidr();
         if (requestedCidr != null && !requestedCidr.equals(prefix)) {
             return ("spec.fabricCIDR is %s, but the fabric was created with %s, which"
@@ -132,41 +133,43 @@ final class IntentApplier {
         return otherCidrs;
     }
 
-    private void applyChanges(DecisionBuilder<FabricEvent, FabricState> builder, Founded before) {
+    private void applyChanges(
+            DecisionBuilder<FabricEvent, FabricState> builder, Initialized before) {
         if (before.published().isStale()) {
-            builder.emit(new EpochBegun(before.published().found() + 1));
+            builder.emit(new EpochStarted(before.published().recoveredEpoch() + 1));
         }
         long revision = before.revision() + 1;
         var changes = new ArrayList<FabricEvent>();
-        for (var name : command.dismissed()) {
+        for (var name : command.removedNodes()) {
             var known = before.members().get(name);
-            if (known != null && known.wanted()) {
-                changes.add(new NodeDismissed(name));
+            if (known != null && known.declared()) {
+                changes.add(new NodeRemoved(name));
             }
         }
         changes.addAll(admissions(builder, before, revision));
-        for (var entity : command.named()) {
-            if (!before.named().containsKey(entity.toString())) {
-                changes.add(new Named(entity));
+        for (var entity : command.resources()) {
+            if (!before.resources().containsKey(entity.toString())) {
+                changes.add(new ResourceAdded(entity));
             }
         }
-        if (!command.whole() && !changes.isEmpty()) {
-            builder.emit(new IntendedInPart(revision));
+        if (!command.complete() && !changes.isEmpty()) {
+            builder.emit(new IntentPartAccepted(revision));
         }
         changes.forEach(builder::emit);
-        if (command.whole() && (!changes.isEmpty() || !command.digest().equals(before.digest()))) {
-            builder.emit(new Intended(revision, command.digest(), command.fabric()));
+        if (command.complete()
+                && (!changes.isEmpty() || !command.digest().equals(before.digest()))) {
+            builder.emit(new IntentAccepted(revision, command.digest(), command.fabric()));
         }
     }
 
     private List<FabricEvent> admissions(
-            DecisionBuilder<FabricEvent, FabricState> builder, Founded before, long revision) {
+            DecisionBuilder<FabricEvent, FabricState> builder, Initialized before, long revision) {
         var taken = new HashSet<String>();
-        if (!before.members().keySet().containsAll(command.admitted().keySet())) {
+        if (!before.members().keySet().containsAll(command.addedNodes().keySet())) {
             before.members().values().forEach(member -> taken.add(member.uid()));
         }
         var admissions = new ArrayList<FabricEvent>();
-        command.admitted()
+        command.addedNodes()
                 .forEach((name, requested) -> {
                     var known = before.members().get(name);
                     if (known == null && taken.contains(requested)) {
@@ -177,9 +180,9 @@ final class IntentApplier {
                     } else if (known == null) {
                         String uid = requested.isEmpty() ? newUid(name, taken) : requested;
                         taken.add(uid);
-                        admissions.add(new NodeAdmitted(name, uid, revision));
-                    } else if (!known.wanted()) {
-                        admissions.add(new NodeAdmitted(name, known.uid(), revision));
+                        admissions.add(new NodeAdded(name, uid, revision));
+                    } else if (!known.declared()) {
+                        admissions.add(new NodeAdded(name, known.uid(), revision));
                     }
                 });
         return admissions;
@@ -200,7 +203,7 @@ final class IntentApplier {
      */
     private Bytes deriveBytes(String purpose) {
         return Sha256.of(
-                Bytes.of((command.chance().hex() + purpose).getBytes(StandardCharsets.UTF_8)));
+                Bytes.of((command.randomBytes().hex() + purpose).getBytes(StandardCharsets.UTF_8)));
     }
 
     private static boolean overlapsAny(Cidr cidr, Collection<Cidr> others) {

@@ -5,7 +5,7 @@ package io.selvedge.actors.fabric;
 import io.selvedge.actors.allocation.AllocationTable;
 import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
-import io.selvedge.actors.fabric.FabricState.Founded;
+import io.selvedge.actors.fabric.FabricState.Initialized;
 import io.selvedge.model.RecordPublicKey;
 import java.util.Collections;
 import java.util.SortedMap;
@@ -33,10 +33,13 @@ public record KeyOwnerIndex(SortedMap<RecordPublicKey, String> uids) implements 
             return KeyOwnerIndex.class;
         }
 
-        KeyOwnerIndex in(Founded state) {
+        KeyOwnerIndex in(Initialized state) {
             var uids = new TreeMap<RecordPublicKey, String>();
             for (var key : keys) {
-                var uid = state.holdings().recordKeys().getOrDefault(key, AllocationTable.NO_OWNER);
+                var uid =
+                        state.allocations()
+                                .recordKeys()
+                                .getOrDefault(key, AllocationTable.NO_OWNER);
                 if (!uid.equals(AllocationTable.NO_OWNER)) {
                     uids.put(key, uid);
                 }

@@ -11,11 +11,11 @@ import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityDecision;
 import io.selvedge.actors.entity.IntentVersion;
-import io.selvedge.actors.fabric.FabricEvent.AddressGiven;
-import io.selvedge.actors.fabric.FabricEvent.KeysClaimed;
-import io.selvedge.actors.fabric.FabricEvent.PodsClaimed;
-import io.selvedge.actors.fabric.FabricEvent.PodsGiven;
-import io.selvedge.actors.fabric.FabricState.Founded;
+import io.selvedge.actors.fabric.FabricEvent.AddressAllocated;
+import io.selvedge.actors.fabric.FabricEvent.KeysRegistered;
+import io.selvedge.actors.fabric.FabricEvent.PodCidrAllocated;
+import io.selvedge.actors.fabric.FabricEvent.PodCidrsClaimed;
+import io.selvedge.actors.fabric.FabricState.Initialized;
 import io.selvedge.actors.fabric.FabricState.Member;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent.PodPool;
@@ -40,18 +40,18 @@ final class NodeAllocator {
      */
     private static final long FIRST_ADDRESS = 10;
 
-    private final Founded state;
+    private final Initialized state;
     private final AllocationTable allocations;
     private final String uid;
     private final IntentVersion version;
     private final NodeAllocationRequest claim;
     private final List<FabricEvent> events = new ArrayList<>();
 
-    NodeAllocator(Founded state, Allocate allocate) {
+    NodeAllocator(Initialized state, Allocate allocate) {
         this.state = state;
-        this.allocations = state.holdings();
+        this.allocations = state.allocations();
         this.uid = allocate.uid();
-        this.version = allocate.mandate();
+        this.version = allocate.intentVersion();
         this.claim = allocate.claim();
     }
 
@@ -70,7 +70,7 @@ final class NodeAllocator {
                                         + " exhausted; create a new fabric to add more nodes")
                                 .formatted(claim.name(), allocations.fabricCidr());
             } else {
-                events.add(new AddressGiven(uid, address));
+                events.add(new AddressAllocated(uid, address));
             }
         }
         if (problem != null || address == null) {
@@ -80,7 +80,9 @@ final class NodeAllocator {
     }
 
     private boolean matchesClaim(Member member) {
-        return member.wanted() && member.uid().equals(uid) && member.revision() == claim.admitted();
+        return member.declared()
+                && member.uid().equals(uid)
+                && member.revision() == claim.admitted();
     }
 
     /**
@@ -105,9 +107,9 @@ final class NodeAllocator {
         }
         var keys = claim.keys();
         if (keys != null && !uid.equals(allocations.recordKeys().get(keys.recordKey()))) {
-            events.add(new KeysClaimed(uid, keys));
+            events.add(new KeysRegistered(uid, keys));
         } else if (keys != null && !uid.equals(allocations.ikeKeys().get(keys.ikeKey()))) {
-            events.add(new KeysClaimed(uid, keys));
+            events.add(new KeysRegistered(uid, keys));
         }
         return answer(events, new NodeCommand.Grant(claim, new NodeAllocation(address, pods)));
     }
@@ -126,7 +128,7 @@ final class NodeAllocator {
                                     + " CIDR that is not in use")
                             .formatted(cidr, claim.name(), overlap.getKey(), nameOf(overlap));
                 }
-                if (overlap.getValue().forEver() && !overlap.getKey().contains(cidr)) {
+                if (overlap.getValue().fromPool() && !overlap.getKey().contains(cidr)) {
                     return ("pod CIDR %s of node %s is wider than its allocated pod CIDR"
                                     + " %s; specify the allocated CIDR or a CIDR that does not"
                                     + " overlap it")
@@ -160,7 +162,7 @@ final class NodeAllocator {
         var requested = Cidr.widest(claim.podCidrs());
         requested.removeIf(cidr -> own.stream().anyMatch(given -> given.contains(cidr)));
         if (!requested.equals(allocations.podsOf(uid, false))) {
-            events.add(new PodsClaimed(uid, version, requested));
+            events.add(new PodCidrsClaimed(uid, version, requested));
         }
         return claim.podCidrs();
     }
@@ -171,7 +173,7 @@ final class NodeAllocator {
      */
     private @Nullable SortedSet<Cidr> fromPools() {
         if (!allocations.podsOf(uid, false).isEmpty()) {
-            events.add(new PodsClaimed(uid, version, new TreeSet<>()));
+            events.add(new PodCidrsClaimed(uid, version, new TreeSet<>()));
         }
         var pods = allocations.podsOf(uid, true);
         if (!claim.edge() || state.intent() == null) {
@@ -187,7 +189,7 @@ final class NodeAllocator {
                 if (next == null) {
                     return null;
                 }
-                events.add(new PodsGiven(uid, next));
+                events.add(new PodCidrAllocated(uid, next));
                 pods.add(next);
             }
         }

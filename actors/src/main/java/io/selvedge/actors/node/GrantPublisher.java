@@ -6,9 +6,9 @@ import io.selvedge.actors.allocation.NodeAllocation;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.entity.DecisionBuilder;
+import io.selvedge.actors.node.NodeState.Active;
 import io.selvedge.actors.node.NodeState.Removed;
 import io.selvedge.actors.node.NodeState.Unknown;
-import io.selvedge.actors.node.NodeState.Wanted;
 import io.selvedge.actors.publication.PublicationBuilder;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.NodeGrant;
@@ -35,18 +35,18 @@ final class GrantPublisher {
 
     void publish(DecisionBuilder<NodeEvent, NodeState> builder) {
         var state = builder.state();
-        var published = state.past().published();
+        var published = state.retained().published();
         var publication =
                 new PublicationBuilder(published, signer, node.cluster(), new Scope.OfNode(node));
         switch (state) {
             case Unknown _ -> {
                 return;
             }
-            case Wanted declared -> grant(declared, publication, builder);
+            case Active declared -> grant(declared, publication, builder);
             case Removed _ -> {
                 if (published.payload(RecordType.NODE_GRANT, node) instanceof NodeGrant last) {
-                    var holder = new Revocation.Holder(node, last.fabricAddress());
-                    publication.revoke(Revocation.ofNode(last.recordKey(), last.name(), holder));
+                    var holder = new Revocation.Holder(node, last.name(), last.fabricAddress());
+                    publication.revoke(Revocation.ofNode(last.recordKey(), holder));
                 }
             }
         }
@@ -55,7 +55,7 @@ final class GrantPublisher {
     }
 
     private void grant(
-            Wanted declared,
+            Active declared,
             PublicationBuilder publication,
             DecisionBuilder<NodeEvent, NodeState> builder) {
         String name = declared.spec().node().name();
@@ -81,8 +81,8 @@ final class GrantPublisher {
             retainGrant(declared, publication);
             return;
         }
-        var claim = declared.past().claim();
-        var allocation = declared.past().allocation();
+        var claim = declared.retained().claim();
+        var allocation = declared.retained().allocation();
         var keys = claim == null ? null : claim.keys();
         if (allocation == null || keys == null || RequestsToFabricEntity.isPending(declared)) {
             retainGrant(declared, publication);
@@ -97,8 +97,8 @@ final class GrantPublisher {
      * Retains the node's existing grant, unless the grant has been deleted or its record key has
      * been revoked.
      */
-    private void retainGrant(Wanted declared, PublicationBuilder publication) {
-        var published = declared.past().published();
+    private void retainGrant(Active declared, PublicationBuilder publication) {
+        var published = declared.retained().published();
         var record = published.record(RecordType.NODE_GRANT, node);
         if (record != null
                 && published.isLive(record)
@@ -115,9 +115,9 @@ final class GrantPublisher {
      * a grant with such a proof.
      */
     private Bytes possession(
-            Wanted declared, NodeKeys keys, DecisionBuilder<NodeEvent, NodeState> builder) {
+            Active declared, NodeKeys keys, DecisionBuilder<NodeEvent, NodeState> builder) {
         var proof = keys.possession();
-        var granted = declared.past().published().payload(RecordType.NODE_GRANT, node);
+        var granted = declared.retained().published().payload(RecordType.NODE_GRANT, node);
         boolean isPublished =
                 granted instanceof NodeGrant last
                         && last.possession().equals(proof)

@@ -9,10 +9,10 @@ import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityDecision;
 import io.selvedge.actors.entity.IntentVersion;
-import io.selvedge.actors.node.NodeState.Past;
+import io.selvedge.actors.node.NodeState.Active;
 import io.selvedge.actors.node.NodeState.Removed;
+import io.selvedge.actors.node.NodeState.RetainedData;
 import io.selvedge.actors.node.NodeState.Unknown;
-import io.selvedge.actors.node.NodeState.Wanted;
 import io.selvedge.actors.publication.RecordRecovery;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
@@ -46,7 +46,7 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
 
     @Override
     public NodeState empty() {
-        return new Unknown(Past.NONE);
+        return new Unknown(RetainedData.NONE);
     }
 
     @Override
@@ -76,16 +76,17 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
                 }
                 builder.warn(problem);
             }
-            case NodeCommand.Found(var records) ->
-                    RecordRecovery.missingRecords(signer.key(), state.past().published(), records)
+            case NodeCommand.Recover(var records) ->
+                    RecordRecovery.missingRecords(
+                                    signer.key(), state.retained().published(), records)
                             .forEach(record -> builder.emit(new NodeEvent.Recovered(record)));
-            case NodeCommand.Open(var hello, var receivedAt) ->
+            case NodeCommand.OpenReportEpoch(var hello, var receivedAt) ->
                     NodeReportHandler.open(builder, hello, receivedAt);
-            case NodeCommand.Take(var batch, var receivedAt) ->
+            case NodeCommand.AcceptReports(var batch, var receivedAt) ->
                     NodeReportHandler.accept(builder, batch, receivedAt);
             case NodeCommand.AckTunnelReports(var peer, var upTo) -> {
-                if (NodeReportHandler.isUnacked(state.past(), peer, upTo)) {
-                    builder.emit(new NodeEvent.Told(peer, upTo));
+                if (NodeReportHandler.isUnacked(state.retained(), peer, upTo)) {
+                    builder.emit(new NodeEvent.TunnelReportsAcked(peer, upTo));
                 }
             }
         }
@@ -107,9 +108,10 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
      */
     private void declare(
             DecisionBuilder<NodeEvent, NodeState> builder, IntentVersion version, NodeSpec spec) {
-        if (builder.state() instanceof Wanted declared
+        if (builder.state() instanceof Active declared
                 && declared.spec().admitted() < spec.admitted()
-                && declared.past().published().found() < declared.mandate().epoch()) {
+                && declared.retained().published().recoveredEpoch()
+                        < declared.intentVersion().epoch()) {
             builder.emit(new NodeEvent.Removed(version, null));
             new GrantPublisher(node, signer).publish(builder);
         }
@@ -118,29 +120,32 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
 
     @Override
     public NodeState evolve(NodeState state, NodeEvent event) {
-        var past = state.past();
+        var retained = state.retained();
         return switch (event) {
             case NodeEvent.Declared(var version, var spec) ->
-                    new Wanted(version, spec, inEpochOf(version, past));
+                    new Active(version, spec, inEpochOf(version, retained));
             case NodeEvent.Removed(var version, _) ->
-                    new Removed(version, inEpochOf(version, past.afterRemoval()));
+                    new Removed(version, inEpochOf(version, retained.afterRemoval()));
             case NodeEvent.Granted(var claim, var allocation) ->
-                    state.with(past.granted(claim, allocation));
-            case NodeEvent.Refused(var claim, _) -> state.with(past.refused(claim));
+                    state.with(retained.granted(claim, allocation));
+            case NodeEvent.Refused(var claim, _) -> state.with(retained.refused(claim));
             case NodeEvent.Recovered(var record) ->
-                    state.with(past.with(past.published().recovered(record)));
+                    state.with(retained.with(retained.published().recovered(record)));
             case NodeEvent.Published(var record) ->
-                    state.with(past.with(past.published().with(record)));
+                    state.with(retained.with(retained.published().with(record)));
             case NodeEvent.EpochOpened(var epoch, var nonce, _) ->
-                    state.with(past.with(past.inbox().opened(epoch, nonce), past.untold()));
-            case NodeEvent.Missed(var first, var last, _, _, _) ->
                     state.with(
-                            past.with(
-                                    past.inbox().acceptedUpTo(first.epoch(), last), past.untold()));
+                            retained.with(
+                                    retained.inbox().opened(epoch, nonce), retained.unacked()));
+            case NodeEvent.ReportsLost(var first, var last, _, _, _) ->
+                    state.with(
+                            retained.with(
+                                    retained.inbox().acceptedUpTo(first.epoch(), last),
+                                    retained.unacked()));
             case NodeEvent.Reported reported ->
                     state.with(NodeReportHandler.reported(node, state, reported));
-            case NodeEvent.Told(var peer, var upTo) ->
-                    state.with(NodeReportHandler.acknowledge(past, peer, upTo));
+            case NodeEvent.TunnelReportsAcked(var peer, var upTo) ->
+                    state.with(NodeReportHandler.acknowledge(retained, peer, upTo));
         };
     }
 
@@ -161,15 +166,16 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
     @Override
     public @Nullable ReportAck receipt(NodeState state, NodeCommand command) {
         return switch (command) {
-            case NodeCommand.Open(var hello, _) -> state.past().inbox().receipt(hello);
-            case NodeCommand.Take(var batch, _) -> state.past().inbox().receipt(batch);
+            case NodeCommand.OpenReportEpoch(var hello, _) ->
+                    state.retained().inbox().receipt(hello);
+            case NodeCommand.AcceptReports(var batch, _) -> state.retained().inbox().receipt(batch);
             default -> null;
         };
     }
 
     @Override
     public List<SignedRecord> currentRecords(NodeState state) {
-        return List.copyOf(state.past().published().all());
+        return List.copyOf(state.retained().published().all());
     }
 
     @Override
@@ -179,18 +185,18 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
                 : Optional.empty();
     }
 
-    private static Past inEpochOf(IntentVersion version, Past past) {
-        return past.with(past.published().inEpoch(version.epoch()));
+    private static RetainedData inEpochOf(IntentVersion version, RetainedData retained) {
+        return retained.with(retained.published().inEpoch(version.epoch()));
     }
 
     private static boolean isCurrentVersion(NodeState state, IntentVersion version) {
-        return state.past().published().accepts(version) && !version.isBefore(version(state));
+        return state.retained().published().accepts(version) && !version.isBefore(version(state));
     }
 
     private static boolean isUnchanged(NodeState state, IntentVersion version, NodeSpec spec) {
-        return state instanceof Wanted declared
+        return state instanceof Active declared
                 && declared.spec().equals(spec)
-                && declared.mandate().epoch() == version.epoch();
+                && declared.intentVersion().epoch() == version.epoch();
     }
 
     /**
@@ -199,17 +205,17 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
      */
     private static boolean needsRemoval(NodeState state, IntentVersion version) {
         return switch (state) {
-            case Unknown(var past) -> !past.published().records().isEmpty();
-            case Wanted _ -> true;
-            case Removed removed -> removed.mandate().epoch() < version.epoch();
+            case Unknown(var retained) -> !retained.published().records().isEmpty();
+            case Active _ -> true;
+            case Removed removed -> removed.intentVersion().epoch() < version.epoch();
         };
     }
 
     private static IntentVersion version(NodeState state) {
         return switch (state) {
             case Unknown _ -> IntentVersion.NONE;
-            case Wanted declared -> declared.mandate();
-            case Removed removed -> removed.mandate();
+            case Active declared -> declared.intentVersion();
+            case Removed removed -> removed.intentVersion();
         };
     }
 }

@@ -4,18 +4,20 @@ package io.selvedge.actors.node;
 
 import io.selvedge.actors.command.ReportOrigin;
 import io.selvedge.actors.command.TunnelCommand;
+import io.selvedge.actors.command.TunnelEvent;
+import io.selvedge.actors.command.TunnelEvent.HealthChanged;
+import io.selvedge.actors.command.TunnelEvent.StageChanged;
 import io.selvedge.actors.command.TunnelId;
-import io.selvedge.actors.command.TunnelReport;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.node.NodeEvent.EpochOpened;
-import io.selvedge.actors.node.NodeEvent.Missed;
 import io.selvedge.actors.node.NodeEvent.Reported;
-import io.selvedge.actors.node.NodeState.Past;
+import io.selvedge.actors.node.NodeEvent.ReportsLost;
+import io.selvedge.actors.node.NodeState.RetainedData;
 import io.selvedge.model.Report;
-import io.selvedge.model.Report.Way;
+import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
@@ -27,7 +29,9 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Accepts a node's reports on behalf of its Node entity, and forwards the tunnel reports to the
@@ -51,7 +55,7 @@ final class NodeReportHandler {
     private static final int MAX_EDGE_PEERS = 2_000;
     private static final int MAX_PEERS = 20_000;
     private static final ReportCause NOT_IN_INVENTORY =
-            ReportCause.of(ReportCause.found("no longer planned"));
+            ReportCause.of("no longer planned").asPreexisting();
 
     /**
      * The maximum length of a tunnel id, so that the id and the entity kind fit in a persistence
@@ -66,7 +70,7 @@ final class NodeReportHandler {
 
     static void open(
             DecisionBuilder<NodeEvent, NodeState> builder, Hello hello, Instant receivedAt) {
-        var inbox = builder.state().past().inbox();
+        var inbox = builder.state().retained().inbox();
         var next = inbox.open(hello);
         if (!next.equals(inbox)) {
             builder.emit(new EpochOpened(next.epoch(), next.nonce(), receivedAt));
@@ -75,76 +79,76 @@ final class NodeReportHandler {
 
     static void accept(
             DecisionBuilder<NodeEvent, NodeState> builder, Batch batch, Instant receivedAt) {
-        var past = builder.state().past();
-        var taken = past.inbox().accept(batch, MAX_UNACKED - past.untold().size());
+        var retained = builder.state().retained();
+        var taken = retained.inbox().accept(batch, MAX_UNACKED - retained.unacked().size());
         var missing = taken.missing();
         if (missing != null) {
-            var next = taken.fresh().getFirst().what();
+            var next = taken.fresh().getFirst().timestamped();
             var first = new ReportId(batch.epoch(), missing.first());
-            builder.emit(new Missed(first, missing.last(), next.at(), next.hlc(), receivedAt));
+            builder.emit(new ReportsLost(first, missing.last(), next.at(), next.hlc(), receivedAt));
         }
         for (var fresh : taken.fresh()) {
             var id = new ReportId(batch.epoch(), fresh.number());
-            builder.emit(Reported.of(id, fresh.what(), receivedAt));
+            builder.emit(new Reported(id, fresh.timestamped(), receivedAt));
         }
     }
 
-    static Past reported(Subject node, NodeState state, Reported reported) {
-        var past = state.past();
+    static RetainedData reported(Subject node, NodeState state, Reported reported) {
+        var retained = state.retained();
         var id = reported.id();
-        var report = reported.what().report();
+        var report = reported.timestamped().report();
 
-        var inbox = past.inbox().acceptedUpTo(id.epoch(), id.number() + report.numbers() - 1);
+        var inbox = retained.inbox().acceptedUpTo(id.epoch(), id.number() + report.numbers() - 1);
+        var peer = peerOf(report);
+        if (peer != null && isValidPeer(node, peer)) {
+            return retained.with(inbox, retained.unacked().plus(id, reported))
+                    .with(retained.peers().with(peer, report, id, maxPeers(state)));
+        }
+        var next = retained.with(inbox, retained.unacked());
+        return report instanceof Report.Inventory inventory
+                ? next.with(retained.peers().with(inventory, origin(node, reported)))
+                : next;
+    }
+
+    /** Returns the peer of the tunnel that a report is about, or null if it is about no tunnel. */
+    private static @Nullable Subject peerOf(Report report) {
         return switch (report) {
-            case Report.Tunnel tunnel when isValidPeer(node, tunnel.peer()) ->
-                    past.with(inbox, past.untold().plus(id, reported))
-                            .with(past.peers().with(tunnel, id, maxPeers(state)));
-            case Report _ when reported.decodedReport() instanceof Report.Inventory inventory ->
-                    past.with(inbox, past.untold())
-                            .with(
-                                    past.peers()
-                                            .with(
-                                                    inventory,
-                                                    origin(
-                                                            node,
-                                                            reported,
-                                                            Way.NONE,
-                                                            NOT_IN_INVENTORY)));
-            default -> past.with(inbox, past.untold());
+            case Report.Tunnel tunnel -> tunnel.peer();
+            case Report.Health health -> health.peer();
+            default -> null;
         };
     }
 
     private static int maxPeers(NodeState state) {
-        return state instanceof NodeState.Wanted declared
+        return state instanceof NodeState.Active declared
                         && Collections.disjoint(
                                 declared.spec().node().roles(), List.of(Role.CLOUD, Role.CONNECTOR))
                 ? MAX_EDGE_PEERS
                 : MAX_PEERS;
     }
 
-    private static ReportOrigin origin(
-            Subject node, Reported reported, Way path, ReportCause cause) {
-        var what = reported.what();
+    private static ReportOrigin origin(Subject node, Reported reported) {
+        var timestamped = reported.timestamped();
         return new ReportOrigin(
-                node, reported.id(), path, cause, what.at(), what.hlc(), reported.receivedAt());
+                node, reported.id(), timestamped.at(), timestamped.hlc(), reported.receivedAt());
     }
 
-    static Past acknowledge(Past past, Subject peer, ReportId upTo) {
-        var unacked = past.untold();
-        for (var each : past.untold().values()) {
+    static RetainedData acknowledge(RetainedData retained, Subject peer, ReportId upTo) {
+        var unacked = retained.unacked();
+        for (var each : retained.unacked().values()) {
             if (each.id().compareTo(upTo) <= 0
-                    && each.what().report() instanceof Report.Tunnel tunnel
-                    && tunnel.peer().equals(peer)) {
+                    && peer.equals(peerOf(each.timestamped().report()))) {
                 unacked = unacked.minus(each.id());
             }
         }
-        return past.with(past.inbox(), unacked).with(past.peers().acknowledge(peer, upTo));
+        return retained.with(retained.inbox(), unacked)
+                .with(retained.peers().acknowledge(peer, upTo));
     }
 
-    static boolean isUnacked(Past past, Subject peer, ReportId upTo) {
-        var next = acknowledge(past, peer, upTo);
-        return next.untold().size() < past.untold().size()
-                || next.peers().gone().size() < past.peers().gone().size();
+    static boolean isUnacked(RetainedData retained, Subject peer, ReportId upTo) {
+        var next = acknowledge(retained, peer, upTo);
+        return next.unacked().size() < retained.unacked().size()
+                || next.peers().removed().size() < retained.peers().removed().size();
     }
 
     /**
@@ -154,7 +158,7 @@ final class NodeReportHandler {
      */
     static List<CommandEnvelope> outgoing(Subject node, NodeState state) {
         var outgoing = new ArrayList<CommandEnvelope>();
-        unackedByPeer(node, state.past())
+        unackedByPeer(node, state.retained())
                 .forEach((peer, reports) ->
                         outgoing.add(
                                 new CommandEnvelope(
@@ -169,32 +173,47 @@ final class NodeReportHandler {
     }
 
     /** Returns the unacknowledged tunnel reports, grouped by peer and sorted oldest first. */
-    private static Map<Subject, List<TunnelReport>> unackedByPeer(Subject node, Past past) {
-        var byPeer = new TreeMap<Subject, List<TunnelReport>>();
-        for (var reported : past.untold().values()) {
-            if (reported.what().report()
-                    instanceof Report.Tunnel(var peer, var stage, var path, var cause)) {
-                byPeer.computeIfAbsent(peer, _ -> new ArrayList<>())
-                        .add(new TunnelReport(stage, origin(node, reported, path, cause)));
-            }
+    private static Map<Subject, List<TunnelEvent>> unackedByPeer(
+            Subject node, RetainedData retained) {
+        var byPeer = new TreeMap<Subject, List<TunnelEvent>>();
+        for (var reported : retained.unacked().values()) {
+            var report = reported.timestamped().report();
+            var origin = origin(node, reported);
+            byPeer.computeIfAbsent(Objects.requireNonNull(peerOf(report)), _ -> new ArrayList<>())
+                    .add(
+                            switch (report) {
+                                case Report.Tunnel it ->
+                                        new StageChanged(
+                                                it.stage(), it.pathKind(), it.cause(), origin);
+                                case Report.Health it -> new HealthChanged(it.change(), origin);
+                                default ->
+                                        throw new IllegalStateException(
+                                                "not a tunnel report: " + report);
+                            });
         }
-        var gone = past.peers().gone();
+        var gone = retained.peers().removed();
         gone.keySet().stream()
                 .limit(MAX_CONCURRENT_REMOVALS)
                 .forEach(peer -> byPeer.putIfAbsent(peer, new ArrayList<>()));
         byPeer.forEach((peer, reports) -> {
             var end = gone.get(peer);
             if (end != null) {
-                reports.add(new TunnelReport(Report.Stage.REMOVED, end));
-                reports.sort(Comparator.comparing(each -> each.account().report()));
+                reports.add(
+                        new StageChanged(
+                                Report.Stage.REMOVED, PathKind.NONE, NOT_IN_INVENTORY, end));
+                reports.sort(Comparator.comparing(each -> each.origin().report()));
             }
         });
         return byPeer;
     }
 
-    private static int size(TunnelReport report) {
-        var origin = report.account();
-        var cause = origin.cause();
+    private static int size(TunnelEvent report) {
+        var origin = report.origin();
+        var cause =
+                switch (report) {
+                    case StageChanged it -> it.cause();
+                    case HealthChanged it -> ReportCause.of(it.change().cause());
+                };
         return ORIGIN_SIZE
                 + MessageChunks.size(origin.reporter().toString(), cause.rule())
                 + MessageChunks.size(cause.records().toArray(String[]::new));

@@ -10,7 +10,7 @@ import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.node.NodeState.Wanted;
+import io.selvedge.actors.node.NodeState.Active;
 import io.selvedge.actors.publication.RecordRecovery;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.NodeGrant;
@@ -34,7 +34,7 @@ final class RequestsToFabricEntity {
      * revoked, or Calico took over its pods after its grant was published.
      */
     static @Nullable NodeAllocationRequest claim(NodeState state) {
-        if (!(state instanceof Wanted declared)) {
+        if (!(state instanceof Active declared)) {
             return null;
         }
         var spec = declared.spec();
@@ -55,7 +55,7 @@ final class RequestsToFabricEntity {
     }
 
     /** Returns the node's registered keys or, if none are registered, its previous keys. */
-    static @Nullable NodeKeys keys(Wanted declared) {
+    static @Nullable NodeKeys keys(Active declared) {
         return declared.spec().keys() == null ? last(declared) : declared.spec().keys();
     }
 
@@ -63,17 +63,17 @@ final class RequestsToFabricEntity {
      * Returns the keys in the node's published grant. If there is no grant, returns the keys in its
      * last accepted allocation request, or null if there is none.
      */
-    private static @Nullable NodeKeys last(Wanted declared) {
+    private static @Nullable NodeKeys last(Active declared) {
         var grant = grant(declared);
         if (grant != null) {
             return new NodeKeys(grant.recordKey(), grant.ikeKey(), grant.possession());
         }
-        var claim = declared.past().claim();
+        var claim = declared.retained().claim();
         return claim == null ? null : claim.keys();
     }
 
-    private static @Nullable NodeGrant grant(Wanted declared) {
-        for (var record : declared.past().published().all()) {
+    private static @Nullable NodeGrant grant(Active declared) {
+        for (var record : declared.retained().published().all()) {
             var decoded = record.decode().orElse(null);
             if (decoded != null && decoded.payload() instanceof NodeGrant grant) {
                 return grant;
@@ -88,20 +88,21 @@ final class RequestsToFabricEntity {
      */
     static boolean isPending(NodeState state) {
         var claim = claim(state);
-        return claim != null && !claim.equals(state.past().claim());
+        return claim != null && !claim.equals(state.retained().claim());
     }
 
     static boolean isUnanswered(NodeState state) {
-        return isPending(state) && !Objects.equals(claim(state), state.past().refused());
+        return isPending(state) && !Objects.equals(claim(state), state.retained().refused());
     }
 
     static Optional<CommandEnvelope> request(Subject node, NodeState state) {
         var claim = claim(state);
-        return claim != null && isPending(state) && state instanceof Wanted declared
+        return claim != null && isPending(state) && state instanceof Active declared
                 ? Optional.of(
                         new CommandEnvelope(
                                 node.cluster(),
-                                new FabricCommand.Allocate(node.uid(), declared.mandate(), claim)))
+                                new FabricCommand.Allocate(
+                                        node.uid(), declared.intentVersion(), claim)))
                 : Optional.empty();
     }
 
@@ -110,8 +111,8 @@ final class RequestsToFabricEntity {
      * empty if no notification is needed.
      */
     static Optional<CommandEnvelope> recoveryCommand(Subject node, NodeState state) {
-        var published = state.past().published();
-        if (published.found() == 0 || !published.isStale()) {
+        var published = state.retained().published();
+        if (published.recoveredEpoch() == 0 || !published.isStale()) {
             return Optional.empty();
         }
         RecoveredNodeAllocation lost = null;
@@ -132,10 +133,11 @@ final class RequestsToFabricEntity {
         var version = RecordRecovery.version(published);
         return Optional.of(
                 new CommandEnvelope(
-                        node.cluster(), new FabricCommand.FallBehind(entity, version, lost)));
+                        node.cluster(),
+                        new FabricCommand.ReportLostRecords(entity, version, lost)));
     }
 
     static boolean isRevoked(NodeState state, NodeKeys keys) {
-        return state.past().published().isRevoked(keys.recordKey());
+        return state.retained().published().isRevoked(keys.recordKey());
     }
 }

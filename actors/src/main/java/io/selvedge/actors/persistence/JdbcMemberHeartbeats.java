@@ -86,7 +86,7 @@ public final class JdbcMemberHeartbeats {
         try (var connection = database.getConnection();
                 var lock = connection.createStatement()) {
             connection.setAutoCommit(false);
-            lock.execute("LOCK TABLE authority_seat IN EXCLUSIVE MODE");
+            lock.execute("LOCK TABLE authority_node IN EXCLUSIVE MODE");
             boolean allowed = noOtherMembers(connection) && System.nanoTime() - graceUntil >= 0;
             if (allowed) {
                 heartbeat(connection);
@@ -103,13 +103,13 @@ public final class JdbcMemberHeartbeats {
     }
 
     private void heartbeat(Connection connection) throws SQLException {
-        var sql = "UPDATE authority_seat SET last_member = CURRENT_TIMESTAMP WHERE node = ?";
+        var sql = "UPDATE authority_node SET last_member = CURRENT_TIMESTAMP WHERE node = ?";
         Sql.update(connection, sql, mode.node());
     }
 
     private boolean noOtherMembers(Connection connection) throws SQLException {
         var sql =
-                "SELECT count(*) FROM authority_seat WHERE node <> ? AND last_member >"
+                "SELECT count(*) FROM authority_node WHERE node <> ? AND last_member >"
                         + " CURRENT_TIMESTAMP - INTERVAL '%d' SECOND"
                                 .formatted(MEMBER_TIMEOUT_SECONDS);
         return Sql.query(connection, sql, row -> row.getLong(1), mode.node()).contains(0L);

@@ -29,7 +29,7 @@ public final class JournalBackups {
                     "snapshot",
                     "akka_projection_offset_store",
                     "history",
-                    "standing",
+                    "audit_fact",
                     "entity_name");
 
     private JournalBackups() {}
@@ -54,6 +54,7 @@ public final class JournalBackups {
         var dataSource = JournalDataSource.of(settings);
         try (var connection = dataSource.connect()) {
             requireTables(connection, settings);
+            JournalSchema.validate(dataSource);
             var writer = new BackupWriter(out, header);
             write(connection, dataSource.dialect(), writer);
             writer.finish();

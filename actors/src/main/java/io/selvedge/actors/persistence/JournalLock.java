@@ -86,7 +86,7 @@ final class JournalLock implements AutoCloseable {
 
     private JournalException lockConflict(JournalDataSource dataSource, JournalModeCheck mode)
             throws SQLException {
-        var sql = "SELECT node FROM authority_seat WHERE alone = ? AND node <> ? ORDER BY node";
+        var sql = "SELECT node FROM authority_node WHERE alone = ? AND node <> ? ORDER BY node";
         var holders =
                 Sql.query(connection, sql, row -> row.getString(1), !mode.isAlone(), mode.node());
         var names = holders.isEmpty() ? "another cloud node" : String.join(" and ", holders);
@@ -121,8 +121,8 @@ final class JournalLock implements AutoCloseable {
     }
 
     private void registerNode(JournalModeCheck mode) throws SQLException {
-        Sql.update(connection, "DELETE FROM authority_seat WHERE node = ?", mode.node());
-        var sql = "INSERT INTO authority_seat (node, alone, taken) VALUES (?, ?, ?)";
+        Sql.update(connection, "DELETE FROM authority_node WHERE node = ?", mode.node());
+        var sql = "INSERT INTO authority_node (node, alone, opened_at) VALUES (?, ?, ?)";
         Sql.update(connection, sql, mode.node(), mode.isAlone(), Timestamp.from(Instant.now()));
     }
 }

@@ -3,6 +3,7 @@
 package io.selvedge.actors.persistence;
 
 import java.sql.SQLException;
+import java.util.function.Consumer;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.CoreErrorCode;
 import org.flywaydb.core.api.FlywayException;
@@ -10,29 +11,36 @@ import org.flywaydb.core.api.exception.FlywayValidateException;
 
 /**
  * Creates and migrates the journal's tables with the Flyway scripts in this package, such as {@code
- * h2/V1__*.sql} and the equivalent {@code postgresql/V1__*.sql}. A released script must never
- * change, and later scripts must not drop tables or columns, so that old and new releases can run
- * at the same time.
+ * h2/V1__*.sql} and the equivalent {@code postgresql/V1__*.sql}.
  */
 final class JournalSchema {
     private JournalSchema() {}
 
     /**
-     * Migrates the journal's tables to this release's schema. If several nodes start concurrently,
+     * Migrates the journal's tables to this build's schema. If several nodes start concurrently,
      * only one runs the migration.
      */
     static void migrate(JournalDataSource dataSource) throws JournalException {
+        run(dataSource, Flyway::migrate);
+    }
+
+    /** Checks that the journal's tables have this build's schema, without changing them. */
+    static void validate(JournalDataSource dataSource) throws JournalException {
+        run(dataSource, Flyway::validate);
+    }
+
+    private static void run(JournalDataSource dataSource, Consumer<Flyway> action)
+            throws JournalException {
         try {
-            Flyway.configure(JournalSchema.class.getClassLoader())
-                    .dataSource(dataSource.url(), dataSource.user(), dataSource.password())
-                    .locations(dataSource.dialect().migrations)
-                    .table("schema_history")
-                    .load()
-                    .migrate();
+            action.accept(
+                    Flyway.configure(JournalSchema.class.getClassLoader())
+                            .dataSource(dataSource.url(), dataSource.user(), dataSource.password())
+                            .locations(dataSource.dialect().migrations)
+                            .table("schema_history")
+                            .load());
         } catch (FlywayValidateException mismatch) {
             throw new JournalException(
-                    ("%s: the schema of %s does not match this release: run the"
-                                    + " release that created the tables (%s)")
+                    "%s: %s has a schema that this build cannot use: run the build that created it, or create the fabric again with an empty database (%s)"
                             .formatted(JournalSettings.FIELD, dataSource, oneLine(mismatch)),
                     mismatch);
         } catch (FlywayException failed) {

@@ -10,8 +10,7 @@ import java.util.Set;
 
 /**
  * Converts between entity ids and Akka persistence ids, such as {@code Node|beijing/uid-1}. A
- * tunnel's id contains a second vertical bar. These names are stored in journals and must not
- * change.
+ * tunnel's id contains a second vertical bar. These names are stored in journals.
  */
 public final class PersistenceIds {
     private PersistenceIds() {}
@@ -22,7 +21,7 @@ public final class PersistenceIds {
      */
     public static String kind(EntityKind kind) {
         return switch (kind) {
-            case CLUSTER -> "Cluster";
+            case FABRIC -> "Fabric";
             case NODE -> "Node";
             case TUNNEL -> "Tunnel";
             case SERVICE -> "Service";

@@ -62,8 +62,8 @@ public sealed interface PolicyCommand extends EntityCommand {
     }
 
     /** Delivers records that nodes store, so that the entity can detect that it has lost events. */
-    record Found(List<SignedRecord> records) implements PolicyCommand {
-        public Found {
+    record Recover(List<SignedRecord> records) implements PolicyCommand {
+        public Recover {
             records = List.copyOf(records);
         }
     }

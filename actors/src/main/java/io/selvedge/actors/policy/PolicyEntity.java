@@ -40,7 +40,7 @@ import java.util.Optional;
  * from the entity's current revision. Concurrent senders therefore cannot mix their snapshots.
  *
  * <p>The Fabric entity does not list these entities, and no other entity journals anything about
- * them. A release without network policies can therefore use the same journal.
+ * them.
  */
 public final class PolicyEntity
         implements Entity<PolicyCommand, PolicyEntityEvent, PolicyEntityState> {
@@ -81,7 +81,7 @@ public final class PolicyEntity
             case PolicyCommand.Commit commit -> commit(builder, commit);
             case PolicyCommand.Audit(var entries) ->
                     entries.forEach(entry -> audit(builder, entry.title(), entry.digest()));
-            case PolicyCommand.Found(var records) ->
+            case PolicyCommand.Recover(var records) ->
                     RecordRecovery.missingRecords(signer.key(), state.published(), records).stream()
                             .filter(record -> isLost(state.published(), record))
                             .forEach(record -> builder.emit(new Recovered(record)));
@@ -102,7 +102,7 @@ public final class PolicyEntity
         var state = builder.state();
         var published = state.published();
         if (commit.revision() != state.revision()
-                || commit.epoch() <= published.found()
+                || commit.epoch() <= published.recoveredEpoch()
                 || commit.epoch() < published.epoch()) {
             return;
         }

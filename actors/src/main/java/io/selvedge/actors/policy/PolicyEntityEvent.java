@@ -2,26 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.policy;
 
-import com.fasterxml.jackson.annotation.JsonSubTypes;
-import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.selvedge.model.Bytes;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.List;
 
-/**
- * A journaled event of a {@link PolicyEntity}. Class and field names are stored in the journal, so
- * subtypes and fields may be added but never renamed or removed.
- */
-@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "event")
-@JsonSubTypes({
-    @JsonSubTypes.Type(name = "staged", value = PolicyEntityEvent.Staged.class),
-    @JsonSubTypes.Type(name = "published", value = PolicyEntityEvent.Published.class),
-    @JsonSubTypes.Type(name = "withdrawn", value = PolicyEntityEvent.Withdrawn.class),
-    @JsonSubTypes.Type(name = "recovered", value = PolicyEntityEvent.Recovered.class),
-    @JsonSubTypes.Type(name = "added", value = PolicyEntityEvent.PolicyAdded.class),
-    @JsonSubTypes.Type(name = "changed", value = PolicyEntityEvent.PolicyChanged.class),
-    @JsonSubTypes.Type(name = "deleted", value = PolicyEntityEvent.PolicyDeleted.class)
-})
+/** A journaled event of a {@link PolicyEntity}. Class and field names are stored in the journal. */
 public sealed interface PolicyEntityEvent {
     /** Records of a large change were stored for a later commit. */
     record Staged(List<UnsignedRecord> records) implements PolicyEntityEvent {

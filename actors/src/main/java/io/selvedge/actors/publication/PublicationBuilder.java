@@ -71,8 +71,7 @@ public final class PublicationBuilder {
 
     /**
      * Publishes a record but omits it from the list of live records (the roster), so that nodes
-     * treat it as deleted. This is used to send a final, empty version of a deleted record to nodes
-     * that do not read rosters.
+     * treat it as deleted. This is used to send a final, empty version of a deleted record.
      */
     public void publishUnlisted(Subject subject, Payload payload) {
         var own = Objects.requireNonNull(scope, "the entity has no scope of its own");
@@ -85,30 +84,11 @@ public final class PublicationBuilder {
     }
 
     /**
-     * Publishes a record in the given replication scope, which may be shared with other entities.
-     * The record is added to the list of live records (the roster) only if the scope is the
-     * entity's own.
+     * Publishes a record in a scope that several entities share. Such a scope has no roster, so the
+     * record remains there until a newer version replaces it.
      */
-    public void publish(Scope target, Subject subject, Payload payload) {
-        if (target.equals(scope)) {
-            publish(subject, payload);
-        } else {
-            publishUnlisted(target, subject, payload);
-        }
-    }
-
-    /**
-     * Publishes a record in the given replication scope without adding it to a list of live records
-     * (a roster). A scope that several entities share has no such list, so the record remains there
-     * until a newer version replaces it.
-     */
-    public void publishUnlisted(Scope target, Subject subject, Payload payload) {
-        var existing = published.record(payload.type(), subject);
-        if (target.equals(scope)) {
-            publishUnlisted(subject, payload);
-        } else if (existing == null
-                || !existing.scope().equals(target)
-                || !isPublished(subject, payload)) {
+    public void publishShared(Scope target, Subject subject, Payload payload) {
+        if (!isPublished(subject, payload)) {
             sign(target, subject, 0, payload);
         }
     }

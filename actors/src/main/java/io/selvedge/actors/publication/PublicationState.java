@@ -26,12 +26,12 @@ import org.pcollections.TreePMap;
  *
  * @param epoch the epoch of the next record to publish
  * @param sequence the highest sequence number of any record of the entity
- * @param found the highest epoch of any record that was recovered from nodes after a journal
- *     restore; nothing is published until {@code epoch} is higher
+ * @param recoveredEpoch the highest epoch of any record that was recovered from nodes after a
+ *     journal restore; nothing is published until {@code epoch} is higher
  * @param records the latest records, keyed by type and subject
  */
 public record PublicationState(
-        long epoch, long sequence, long found, PSortedMap<String, SignedRecord> records) {
+        long epoch, long sequence, long recoveredEpoch, PSortedMap<String, SignedRecord> records) {
     public static final PublicationState EMPTY = new PublicationState(0, 0, 0, TreePMap.empty());
 
     /**
@@ -41,7 +41,7 @@ public record PublicationState(
      */
     @JsonIgnore
     public boolean isStale() {
-        return found >= epoch;
+        return recoveredEpoch >= epoch;
     }
 
     /**
@@ -50,11 +50,11 @@ public record PublicationState(
      * and higher than the epoch of any record that was recovered after a journal restore.
      */
     public boolean accepts(IntentVersion intent) {
-        return intent.epoch() > found && intent.epoch() >= epoch;
+        return intent.epoch() > recoveredEpoch && intent.epoch() >= epoch;
     }
 
     public PublicationState inEpoch(long next) {
-        return new PublicationState(Math.max(epoch, next), sequence, found, records);
+        return new PublicationState(Math.max(epoch, next), sequence, recoveredEpoch, records);
     }
 
     /**
@@ -72,7 +72,7 @@ public record PublicationState(
                             .formatted(epoch, sequence, record));
         }
         return new PublicationState(
-                epoch, version.sequence(), found, records.plus(key(record), record));
+                epoch, version.sequence(), recoveredEpoch, records.plus(key(record), record));
     }
 
     /**
@@ -90,13 +90,13 @@ public record PublicationState(
         return new PublicationState(
                 epoch,
                 Math.max(sequence, version.sequence()),
-                Math.max(found, version.epoch()),
+                Math.max(recoveredEpoch, version.epoch()),
                 records.plus(key(record), record));
     }
 
     /** Returns the state without the records that have the given keys. */
     public PublicationState without(Collection<String> keys) {
-        return new PublicationState(epoch, sequence, found, records.minusAll(keys));
+        return new PublicationState(epoch, sequence, recoveredEpoch, records.minusAll(keys));
     }
 
     public @Nullable SignedRecord record(RecordType type, Subject subject) {

@@ -108,9 +108,9 @@ public final class RecordOwnership {
                     revoked(slot)
                             .flatMap(holders)
                             .map(node -> new EntityId(EntityKind.NODE, node.toString()))
-                            .orElse(new EntityId(EntityKind.CLUSTER, cluster));
+                            .orElse(new EntityId(EntityKind.FABRIC, cluster));
             case Scope.Site _, Scope.ClusterSet _, Scope.OfCluster _, Scope.OfExports _ ->
-                    new EntityId(EntityKind.CLUSTER, cluster);
+                    new EntityId(EntityKind.FABRIC, cluster);
         };
     }
 

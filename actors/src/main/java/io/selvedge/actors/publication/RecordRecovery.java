@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.publication;
 
-import io.selvedge.actors.command.FabricCommand.FallBehind;
+import io.selvedge.actors.command.FabricCommand.ReportLostRecords;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.model.RecordPublicKey;
@@ -46,15 +46,15 @@ public final class RecordRecovery {
      */
     public static Optional<CommandEnvelope> recoveryCommand(
             String cluster, EntityId entity, PublicationState published) {
-        return published.found() > 0 && published.isStale()
+        return published.recoveredEpoch() > 0 && published.isStale()
                 ? Optional.of(
                         new CommandEnvelope(
-                                cluster, new FallBehind(entity, version(published), null)))
+                                cluster, new ReportLostRecords(entity, version(published), null)))
                 : Optional.empty();
     }
 
     /** Returns an upper bound for the versions of the recovered records. */
     public static RecordVersion version(PublicationState published) {
-        return new RecordVersion(published.found(), published.sequence());
+        return new RecordVersion(published.recoveredEpoch(), published.sequence());
     }
 }

@@ -3,35 +3,40 @@
 package io.selvedge.actors.resource;
 
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.model.Payload;
+import io.selvedge.actors.publication.PublicationBuilder;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
 import io.selvedge.replication.record.Signer;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The entity of one Community. It publishes the members of the Community, which are the nodes that
  * may communicate with each other.
  */
-public final class CommunityEntity extends RemovableEntity {
+public final class CommunityEntity extends ResourceEntity {
     public CommunityEntity(String cluster, String name, Signer signer) {
-        super(EntityKind.COMMUNITY, RecordType.COMMUNITY, cluster, name, signer);
+        super(EntityKind.COMMUNITY, cluster, name, signer);
     }
 
     @Override
-    Scope recordScope(String name) {
-        return new Scope.OfCommunity(name);
+    PublicationBuilder publication(ResourceState state) {
+        var scope = new Scope.OfCommunity(name);
+        var publication = new PublicationBuilder(state.published(), signer, cluster, scope);
+        var subject = new Subject(cluster, scope.toString());
+        if (state instanceof ResourceState.Active desired) {
+            publication.publish(subject, desired.payload());
+        } else if (state.published().record(RecordType.COMMUNITY, subject) != null) {
+            // The empty Community takes effect even if it arrives before the roster that deletes
+            // it.
+            publication.publishUnlisted(subject, new Community(name, new TreeSet<>()));
+        }
+        return publication;
     }
 
     @Override
-    Scope exclusiveScope(String name) {
-        return recordScope(name);
-    }
-
-    @Override
-    @Nullable Payload tombstone(@Nullable Payload last) {
-        return last instanceof Community(var name, _) ? new Community(name, new TreeSet<>()) : null;
+    String title() {
+        return "Community " + name;
     }
 }

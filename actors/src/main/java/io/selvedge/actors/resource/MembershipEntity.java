@@ -29,10 +29,10 @@ public final class MembershipEntity extends ResourceEntity {
         var last = state.published();
         var even =
                 new PublicationState(
-                        last.epoch(), last.sequence() | 1, last.found(), last.records());
+                        last.epoch(), last.sequence() | 1, last.recoveredEpoch(), last.records());
         var publication = new PublicationBuilder(even, signer, cluster, null);
-        if (state instanceof ResourceState.Wanted(_, var payload, _)) {
-            publication.publishUnlisted(
+        if (state instanceof ResourceState.Active(_, var payload, _)) {
+            publication.publishShared(
                     scope(payload), RecordOwnership.membershipSubject(cluster, payload), payload);
         }
         return publication;

@@ -16,30 +16,30 @@ import java.util.List;
 /** A command for the entity of a Community, service or cluster membership. */
 public sealed interface ResourceCommand extends EntityCommand {
     /** Declares the desired state of the Community or Service. */
-    record Declare(IntentVersion mandate, Payload wanted) implements ResourceCommand {
+    record Declare(IntentVersion intentVersion, Payload payload) implements ResourceCommand {
         @Override
         public EntityKind kind() {
-            return switch (wanted) {
+            return switch (payload) {
                 case Payload.Community _ -> EntityKind.COMMUNITY;
                 case ServiceSpec _ -> EntityKind.SERVICE;
                 case ClusterAdmission _, ClusterMembership _, ClusterProfile _ ->
                         EntityKind.MEMBERSHIP;
                 default ->
                         throw new IllegalArgumentException(
-                                "no entity exists for record type " + wanted.type());
+                                "no entity exists for record type " + payload.type());
             };
         }
     }
 
     /** Removes a Community or Service that is no longer declared. */
-    record Remove(EntityKind kind, IntentVersion mandate) implements ResourceCommand {}
+    record Remove(EntityKind kind, IntentVersion intentVersion) implements ResourceCommand {}
 
     /**
      * Delivers records that the entity published earlier and that nodes still store, so that the
      * entity can recover any that its journal has lost.
      */
-    record Found(EntityKind kind, List<SignedRecord> records) implements ResourceCommand {
-        public Found {
+    record Recover(EntityKind kind, List<SignedRecord> records) implements ResourceCommand {
+        public Recover {
             records = List.copyOf(records);
         }
     }

@@ -12,9 +12,9 @@ import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.publication.PublicationBuilder;
 import io.selvedge.actors.publication.PublicationState;
 import io.selvedge.actors.publication.RecordRecovery;
+import io.selvedge.actors.resource.ResourceState.Active;
 import io.selvedge.actors.resource.ResourceState.Removed;
 import io.selvedge.actors.resource.ResourceState.Unknown;
-import io.selvedge.actors.resource.ResourceState.Wanted;
 import io.selvedge.model.Payload;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -27,7 +27,7 @@ import java.util.Optional;
  */
 public abstract sealed class ResourceEntity
         implements Entity<ResourceCommand, ResourceEvent, ResourceState>
-        permits RemovableEntity, MembershipEntity {
+        permits CommunityEntity, ServiceEntity, MembershipEntity {
     private final EntityKind kind;
     final String cluster;
     final String name;
@@ -72,7 +72,7 @@ public abstract sealed class ResourceEntity
         switch (command) {
             case ResourceCommand.Declare(var version, var desired) -> {
                 boolean stale =
-                        state instanceof Wanted(_, var current, _) && isStale(desired, current);
+                        state instanceof Active(_, var current, _) && isStale(desired, current);
                 if (!stale && isCurrent(state, version) && !isUnchanged(state, version, desired)) {
                     builder.emit(new ResourceEvent.Declared(version, desired));
                 }
@@ -82,7 +82,7 @@ public abstract sealed class ResourceEntity
                     builder.emit(new ResourceEvent.Removed(version));
                 }
             }
-            case ResourceCommand.Found(_, var records) ->
+            case ResourceCommand.Recover(_, var records) ->
                     RecordRecovery.missingRecords(
                                     signer.key(),
                                     state.published(),
@@ -99,7 +99,7 @@ public abstract sealed class ResourceEntity
         var published = state.published();
         return switch (event) {
             case ResourceEvent.Declared(var version, var desired) ->
-                    new Wanted(version, desired, published.inEpoch(version.epoch()));
+                    new Active(version, desired, published.inEpoch(version.epoch()));
             case ResourceEvent.Removed(var version) ->
                     new Removed(version, published.inEpoch(version.epoch()));
             case ResourceEvent.Recovered(var record) -> state.with(published.recovered(record));
@@ -132,12 +132,12 @@ public abstract sealed class ResourceEntity
     }
 
     private static boolean isCurrent(ResourceState state, IntentVersion version) {
-        return state.published().accepts(version) && !version.isBefore(state.mandate());
+        return state.published().accepts(version) && !version.isBefore(state.intentVersion());
     }
 
     private static boolean isUnchanged(
             ResourceState state, IntentVersion version, Payload desired) {
-        return state instanceof Wanted(var since, var current, _)
+        return state instanceof Active(var since, var current, _)
                 && current.equals(desired)
                 && since.epoch() == version.epoch();
     }
@@ -149,8 +149,8 @@ public abstract sealed class ResourceEntity
     private static boolean needsRemoval(ResourceState state, IntentVersion version) {
         return switch (state) {
             case Unknown(var published) -> !published.records().isEmpty();
-            case Wanted _ -> true;
-            case Removed removed -> removed.mandate().epoch() < version.epoch();
+            case Active _ -> true;
+            case Removed removed -> removed.intentVersion().epoch() < version.epoch();
         };
     }
 

@@ -3,12 +3,12 @@
 package io.selvedge.actors.resource;
 
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.model.Payload;
+import io.selvedge.actors.publication.PublicationBuilder;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceRecordSplitter;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.record.Signer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The entity of one Kubernetes Service, identified by {@code namespace/name}. It publishes the
@@ -18,25 +18,29 @@ import org.jspecify.annotations.Nullable;
  * of live records, so its records cannot be deleted. A removed Service is instead represented by an
  * empty record, which remains in the shard.
  */
-public final class ServiceEntity extends RemovableEntity {
+public final class ServiceEntity extends ResourceEntity {
     public ServiceEntity(String cluster, String name, Signer signer) {
-        super(EntityKind.SERVICE, RecordType.SERVICE_SPEC, cluster, name, signer);
+        super(EntityKind.SERVICE, cluster, name, signer);
     }
 
     @Override
-    Scope recordScope(String name) {
-        return Scope.OfService.of(name);
+    PublicationBuilder publication(ResourceState state) {
+        var publication = new PublicationBuilder(state.published(), signer, cluster, null);
+        var subject = ServiceRecordSplitter.subject(cluster, name);
+        if (state instanceof ResourceState.Active desired) {
+            publication.publishShared(Scope.OfService.of(name), subject, desired.payload());
+        } else if (state.published().payload(RecordType.SERVICE_SPEC, subject)
+                instanceof ServiceSpec last) {
+            publication.publishShared(
+                    Scope.OfService.of(name),
+                    subject,
+                    ServiceSpec.tombstone(last.namespace(), last.name()));
+        }
+        return publication;
     }
 
     @Override
-    Scope exclusiveScope(String name) {
-        return new Scope.OfService(name);
-    }
-
-    @Override
-    @Nullable Payload tombstone(@Nullable Payload last) {
-        return last instanceof ServiceSpec spec
-                ? ServiceSpec.tombstone(spec.namespace(), spec.name())
-                : null;
+    String title() {
+        return "Service " + ServiceRecordSplitter.serviceOf(name);
     }
 }

@@ -2,31 +2,43 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.serialization;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.KeyDeserializer;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.deser.std.FromStringDeserializer;
+import com.fasterxml.jackson.databind.jsontype.NamedType;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.StdSerializer;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.selvedge.actors.command.FabricCommand;
+import io.selvedge.actors.command.NodeCommand;
+import io.selvedge.actors.command.TunnelCommand;
+import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityQuery;
+import io.selvedge.actors.entity.PublishedRecords;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.entity.ReportId;
+import io.selvedge.actors.fabric.FabricEvent;
+import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.fabric.KeyOwnerIndex;
+import io.selvedge.actors.node.NodeEvent;
+import io.selvedge.actors.policy.PolicyCommand;
+import io.selvedge.actors.policy.PolicyDigests;
+import io.selvedge.actors.policy.PolicyEntityEvent;
 import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.actors.resource.ResourceEvent;
-import io.selvedge.actors.resource.ResourceState;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.IkeKey;
-import io.selvedge.model.Intent.FabricIntent;
-import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
@@ -39,7 +51,10 @@ import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.report.ReportAck;
 import java.io.IOException;
+import java.util.List;
 import java.util.Locale;
+import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.function.Function;
 
 /**
@@ -49,6 +64,57 @@ import java.util.function.Function;
  * akka.serialization.jackson.jackson-modules}.
  */
 public final class JournalJacksonModule extends SimpleModule {
+    /** The types whose JSON names their class. No other class can be selected by such a name. */
+    private static final List<Class<?>> POLYMORPHIC_TYPES =
+            List.of(
+                    FabricCommand.class,
+                    FabricEvent.class,
+                    NodeCommand.class,
+                    NodeEvent.class,
+                    TunnelCommand.class,
+                    TunnelEvent.class,
+                    ResourceCommand.class,
+                    ResourceEvent.class,
+                    PolicyCommand.class,
+                    PolicyEntityEvent.class,
+                    PublishedRecords.class,
+                    PublishedRecords.PageQuery.class,
+                    FabricMemberIndex.class,
+                    FabricMemberIndex.PageQuery.class,
+                    KeyOwnerIndex.class,
+                    KeyOwnerIndex.Of.class,
+                    PolicyDigests.class,
+                    PolicyDigests.PageQuery.class,
+                    Payload.class,
+                    Report.class,
+                    ReportAck.class);
+
+    /** A mix-in that writes the name of the class. */
+    @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
+    private interface WithTypeName {}
+
+    /** A mix-in that omits the empty attributes of a pod, because pods appear in many events. */
+    @JsonInclude(JsonInclude.Include.NON_EMPTY)
+    interface CompactPodAttributes {
+        @JsonSetter(nulls = Nulls.AS_EMPTY)
+        String zone();
+
+        @JsonSetter(nulls = Nulls.AS_EMPTY)
+        String hostname();
+
+        @JsonSetter(nulls = Nulls.AS_EMPTY)
+        List<String> forNodes();
+
+        @JsonSetter(nulls = Nulls.AS_EMPTY)
+        List<String> forZones();
+
+        @JsonSetter(nulls = Nulls.AS_EMPTY)
+        SortedMap<String, Integer> targets();
+
+        @JsonSetter(nulls = Nulls.AS_EMPTY)
+        SortedSet<ServiceSpec.EndpointFlag> flags();
+    }
+
     public JournalJacksonModule() {
         super("selvedge-journal");
         text(Bytes.class, Bytes::ofHex);
@@ -64,7 +130,6 @@ public final class JournalJacksonModule extends SimpleModule {
         text(HybridTimestamp.class, HybridTimestamp::parse);
         addSerializer(new RecordSerializer());
         addDeserializer(SignedRecord.class, new RecordDeserializer());
-        addDeserializer(Payload.class, new PayloadMixin.Reader());
     }
 
     /**
@@ -73,7 +138,6 @@ public final class JournalJacksonModule extends SimpleModule {
      */
     public static Config settings() {
         return ConfigFactory.parseResources("entities.conf")
-                .withFallback(SerializerManifestMigration.settings())
                 .resolveWith(ConfigFactory.defaultReference());
     }
 
@@ -81,23 +145,30 @@ public final class JournalJacksonModule extends SimpleModule {
     public void setupModule(SetupContext context) {
         super.setupModule(context);
         context.addDeserializers(new SortedMapDeserializers());
-        context.addBeanSerializerModifier(new PayloadMixin.Modifier());
-        context.setMixInAnnotations(ResourceCommand.Declare.class, PayloadAliasMixin.class);
-        context.setMixInAnnotations(ResourceEvent.Declared.class, PayloadAliasMixin.class);
-        context.setMixInAnnotations(ResourceState.Wanted.class, PayloadAliasMixin.class);
-        context.setMixInAnnotations(EntityCommand.class, EntityCommandJsonMixin.class);
-        context.setMixInAnnotations(EntityQuery.class, QueryMixin.class);
-        context.setMixInAnnotations(QueryResult.class, QueryResultMixin.class);
-        context.setMixInAnnotations(FabricIntent.class, FabricIntentMixin.class);
-        context.setMixInAnnotations(NodeIntent.class, NodeIntentMixin.class);
-        context.setMixInAnnotations(ServiceSpec.class, ServiceMixin.class);
-        context.setMixInAnnotations(CloudNetwork.class, FabricIntentMixin.OfCloud.class);
-        context.setMixInAnnotations(ServiceSpec.Options.class, ServiceMixin.OfOptions.class);
-        context.setMixInAnnotations(ServiceSpec.Pod.class, ServiceMixin.class);
-        context.setMixInAnnotations(ServiceSpec.PodAttributes.class, ServiceMixin.OfTraits.class);
-        context.setMixInAnnotations(ClusterAdmission.class, AdmissionMixin.class);
-        context.setMixInAnnotations(Report.class, ReportMixin.class);
-        context.setMixInAnnotations(ReportAck.class, ReportAckMixin.class);
+        context.setMixInAnnotations(ServiceSpec.PodAttributes.class, CompactPodAttributes.class);
+        for (var type : List.of(EntityCommand.class, EntityQuery.class, QueryResult.class)) {
+            context.setMixInAnnotations(type, WithTypeName.class);
+        }
+        for (var type : POLYMORPHIC_TYPES) {
+            context.setMixInAnnotations(type, WithTypeName.class);
+            registerTypeNames(context, type);
+        }
+    }
+
+    /**
+     * Registers a class, or all classes of a sealed type, under names such as {@code Report.Gap}.
+     */
+    private static void registerTypeNames(SetupContext context, Class<?> type) {
+        if (type.isSealed()) {
+            for (var subtype : type.getPermittedSubclasses()) {
+                registerTypeNames(context, subtype);
+            }
+        } else {
+            context.registerSubtypes(
+                    new NamedType(
+                            type,
+                            type.getCanonicalName().substring(type.getPackageName().length() + 1)));
+        }
     }
 
     private <T> void text(Class<T> type, Function<String, T> parse) {
@@ -143,6 +214,12 @@ public final class JournalJacksonModule extends SimpleModule {
         @Override
         protected T _deserialize(String text, DeserializationContext context) {
             return parse.apply(text);
+        }
+
+        /** Jackson would read empty bytes as null. */
+        @Override
+        protected Object _deserializeFromEmptyString(DeserializationContext context) {
+            return parse.apply("");
         }
     }
 }

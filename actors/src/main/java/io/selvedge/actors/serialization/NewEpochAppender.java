@@ -10,8 +10,7 @@ import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.persistence.PersistenceIds;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.List;
-import java.util.stream.Stream;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,15 +20,9 @@ import org.jspecify.annotations.Nullable;
  * the results of their first run have been recovered from the nodes.
  */
 public final class NewEpochAppender implements BackupRowSource {
-    /**
-     * The class name suffixes that identify the journal events that set the authority's epoch (the
-     * major part of its versions). Only suffixes are compared, because older journals use a
-     * different name for the enclosing event interface.
-     */
-    private static final List<String> EPOCH_EVENT_SUFFIXES =
-            Stream.of(FabricEvent.Created.class, FabricEvent.EpochBegun.class)
-                    .map(event -> "$" + event.getSimpleName())
-                    .toList();
+    /** The manifests of the events that set the authority's epoch. */
+    private static final Set<String> EPOCH_EVENTS =
+            Set.of(FabricEvent.Created.class.getName(), FabricEvent.EpochStarted.class.getName());
 
     private final BackupRowSource backup;
     private final EventRowCodec events;
@@ -55,16 +48,16 @@ public final class NewEpochAppender implements BackupRowSource {
     }
 
     private static boolean isFabricEvent(BackupRow.Event row) {
-        return row.entity().startsWith(PersistenceIds.prefix(EntityKind.CLUSTER));
+        return row.entity().startsWith(PersistenceIds.prefix(EntityKind.FABRIC));
     }
 
     private void trackEpoch(BackupRow.Event row) {
         last = row;
-        if (EPOCH_EVENT_SUFFIXES.stream().anyMatch(row.content().manifest()::endsWith)) {
+        if (EPOCH_EVENTS.contains(row.content().manifest())) {
             epoch =
                     switch (events.journaled(row).event()) {
                         case FabricEvent.Created created -> created.epoch();
-                        case FabricEvent.EpochBegun started -> started.epoch();
+                        case FabricEvent.EpochStarted started -> started.epoch();
                         default -> epoch;
                     };
         }
@@ -78,7 +71,7 @@ public final class NewEpochAppender implements BackupRowSource {
                 : events.row(
                         new JournaledEvent(
                                 PersistenceIds.of(cluster.entity()),
-                                new FabricEvent.EpochBegun(epoch + 1)),
+                                new FabricEvent.EpochStarted(epoch + 1)),
                         cluster.number() + 1,
                         now,
                         "import");

@@ -38,8 +38,14 @@ final class RecordSerializer extends StdSerializer<SignedRecord> {
         if (header.publication() > 0) {
             json.writeNumberField("publication", header.publication());
         }
+        // The text of a Service with many pods would be several times as long as its bytes.
         json.writeStringField(
-                "says", record.decode().map(decoded -> decoded.payload().toString()).orElse("?"));
+                "payload",
+                "%.600s"
+                        .formatted(
+                                record.decode()
+                                        .map(decoded -> decoded.payload().toString())
+                                        .orElse("?")));
         json.writeStringField("bytes", record.bytes().hex());
     }
 }

@@ -22,7 +22,7 @@ import javax.crypto.spec.SecretKeySpec;
  */
 public final class HmacSerializer extends SerializerWithStringManifest {
     /** The name of the setting that contains the hex-encoded HMAC key. */
-    static final String KEY_SETTING = "selvedge.sharding.seal-key";
+    static final String KEY_SETTING = "selvedge.sharding.hmac-key";
 
     private static final String ALGORITHM = "HmacSHA256";
     private static final int HMAC_SIZE = 32;

@@ -3,7 +3,9 @@
 package io.selvedge.actors.tunnel;
 
 import io.selvedge.actors.command.ReportOrigin;
-import io.selvedge.actors.command.TunnelReport;
+import io.selvedge.actors.command.TunnelEvent;
+import io.selvedge.actors.command.TunnelEvent.HealthChanged;
+import io.selvedge.actors.command.TunnelEvent.StageChanged;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Subject;
@@ -14,41 +16,54 @@ import org.pcollections.TreePMap;
 /**
  * The immutable state of a Tunnel entity.
  *
- * @param ends the last report from each of the tunnel's nodes; a node that has never reported has
- *     no entry
+ * @param ends what each of the tunnel's nodes has reported; a node that has never reported has no
+ *     entry
  */
-public record TunnelState(PSortedMap<Subject, TunnelReport> ends) {
+public record TunnelState(PSortedMap<Subject, ReportedStage> ends) {
     static final TunnelState EMPTY = new TunnelState(TreePMap.empty());
+
     private static final Set<Stage> INACTIVE_STAGES =
             Set.of(Stage.PLANNED, Stage.REFUSED, Stage.REMOVED);
 
-    /**
-     * Returns whether a report is a duplicate. A node's reports arrive in order, so any report that
-     * is not newer than the last one has already been handled.
-     */
-    boolean isDuplicate(ReportOrigin origin) {
-        var last = ends.get(origin.reporter());
-        return last != null && origin.report().compareTo(last.account().report()) <= 0;
-    }
-
-    /** Returns whether a node has reported the tunnel and has not removed it since. */
-    boolean isPlannedBy(Subject end) {
-        var last = ends.get(end);
-        return last != null && last.stage() != Stage.REMOVED;
-    }
+    /** The stage that one node has last reported, and the origin of its last report. */
+    public record ReportedStage(Stage stage, ReportOrigin origin) {}
 
     /**
-     * Returns the tunnel stage to journal for a report, which is normally the reported stage. The
-     * exception is a restarted node that finds no working path. It reports the tunnel as planned,
-     * because it does not know the earlier state. If the tunnel had worked before, this method
-     * returns {@code LOST} instead.
+     * Returns whether a report must be journaled. A node's reports arrive in order, so a report
+     * that is not newer than the last one is a duplicate. A removal is ignored unless the same node
+     * has reported the tunnel.
      */
-    Stage effectiveStage(TunnelReport report) {
-        var last = ends.get(report.account().reporter());
-        boolean wasActive = last != null && !INACTIVE_STAGES.contains(last.stage());
-        return wasActive && report.stage() == Stage.PLANNED && report.account().cause().wasFound()
-                ? Stage.LOST
-                : report.stage();
+    boolean accepts(TunnelEvent event) {
+        var last = ends.get(event.origin().reporter());
+        if (last != null && event.origin().report().compareTo(last.origin().report()) <= 0) {
+            return false;
+        }
+        return lastStage(event) != Stage.REMOVED
+                || !(event instanceof StageChanged changed && changed.stage() == Stage.REMOVED);
+    }
+
+    /**
+     * Returns the event to journal for a report. A restarted node that finds no working path
+     * reports the tunnel as planned, because it does not know the earlier state. If the tunnel had
+     * worked before, it is journaled as lost instead.
+     */
+    TunnelEvent corrected(TunnelEvent event) {
+        var origin = withCorrectedTime(event.origin());
+        return switch (event) {
+            case HealthChanged health -> new HealthChanged(health.change(), origin);
+            case StageChanged(var stage, var path, var cause, _) -> {
+                boolean lost =
+                        stage == Stage.PLANNED
+                                && cause.preexisting()
+                                && !INACTIVE_STAGES.contains(lastStage(event));
+                yield new StageChanged(lost ? Stage.LOST : stage, path, cause, origin);
+            }
+        };
+    }
+
+    private Stage lastStage(TunnelEvent event) {
+        var last = ends.get(event.origin().reporter());
+        return last == null ? Stage.REMOVED : last.stage();
     }
 
     /**
@@ -56,23 +71,21 @@ public record TunnelState(PSortedMap<Subject, TunnelReport> ends) {
      * report, by using the report's arrival time instead. A node's timestamps can go backwards if
      * it loses its disk, which stores the state of its logical clock.
      */
-    ReportOrigin withCorrectedTime(ReportOrigin origin) {
+    private ReportOrigin withCorrectedTime(ReportOrigin origin) {
         var last = ends.get(origin.reporter());
-        if (last == null || last.account().hlc().compareTo(origin.hlc()) <= 0) {
+        if (last == null || last.origin().hlc().compareTo(origin.hlc()) <= 0) {
             return origin;
         }
         var received = new HybridTimestamp(Math.max(0, origin.receivedAt().toEpochMilli()), 0);
         return new ReportOrigin(
-                origin.reporter(),
-                origin.report(),
-                origin.way(),
-                origin.cause(),
-                origin.at(),
-                received,
-                origin.receivedAt());
+                origin.reporter(), origin.report(), origin.at(), received, origin.receivedAt());
     }
 
-    TunnelState with(TunnelReport report) {
-        return new TunnelState(ends.plus(report.account().reporter(), report));
+    TunnelState with(TunnelEvent event) {
+        // A node reports health only for a tunnel that it has planned.
+        var known = lastStage(event) == Stage.REMOVED ? Stage.PLANNED : lastStage(event);
+        var stage = event instanceof StageChanged changed ? changed.stage() : known;
+        return new TunnelState(
+                ends.plus(event.origin().reporter(), new ReportedStage(stage, event.origin())));
     }
 }

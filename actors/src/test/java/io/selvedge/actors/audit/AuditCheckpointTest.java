@@ -80,7 +80,7 @@ class AuditCheckpointTest {
     private static List<String> factsAfter(Connection connection, long millis) throws SQLException {
         return Sql.query(
                 connection,
-                "SELECT CONCAT_WS(' ', part, begins, ends, fork, fact) FROM standing"
+                "SELECT CONCAT_WS(' ', part, begins, ends, tree_node, fact) FROM audit_fact"
                         + " WHERE ends > ? ORDER BY part, begins",
                 row -> row.getString(1),
                 millis);

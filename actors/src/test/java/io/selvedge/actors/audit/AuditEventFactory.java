@@ -4,6 +4,7 @@ package io.selvedge.actors.audit;
 
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.command.ReportOrigin;
+import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.command.TunnelId;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
@@ -11,14 +12,14 @@ import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.resource.ResourceEvent;
-import io.selvedge.actors.tunnel.TunnelEvent;
+import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Report;
+import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.Stage;
-import io.selvedge.model.Report.Way;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
@@ -74,7 +75,10 @@ public final class AuditEventFactory {
                         "",
                         "",
                         new TreeSet<>(),
-                        List.of());
+                        List.of(),
+                        new TreeSet<>(),
+                        CloudToEdgePolicy.PODS_ONLY,
+                        0);
         var spec = new NodeSpec(intent, 7, null, new TreeSet<>(List.of("line")), new TreeSet<>());
         return toAuditEvent(id(node), new NodeEvent.Declared(INTENT_VERSION, spec), minute);
     }
@@ -104,14 +108,15 @@ public final class AuditEventFactory {
 
     /** Returns a report of a tunnel state that the node agent found at startup. */
     AuditEvent foundAtStartup(int reporter, int peer, Stage stage, double minute) {
-        return reported(reporter, peer, stage, ReportCause.found("a rule"), minute);
+        return reported(reporter, peer, stage, ReportCause.of("a rule").asPreexisting(), minute);
     }
 
     /** Returns a report that an established tunnel changed its health half a minute earlier. */
     AuditEvent tunnelHealth(
             int reporter, int peer, HealthChange.Level level, String cause, double minute) {
         var change = new HealthChange(level, 30_000, cause);
-        return reported(reporter, peer, Stage.ESTABLISHED, change.toCause(), minute + 0.5);
+        var event = new TunnelEvent.HealthChanged(change, origin(reporter, minute + 0.5));
+        return toAuditEvent(tunnelId(reporter, peer), event, minute + 60.5);
     }
 
     public AuditEvent nodeReport(int node, Report report, double minute) {
@@ -122,33 +127,24 @@ public final class AuditEventFactory {
     }
 
     AuditEvent reported(int reporter, int peer, Stage stage, String rule, double minute) {
-        var cause = new ReportCause(rule, List.of("Community beijing/community:line@1.3"));
+        var cause = ReportCause.of(rule, List.of("Community beijing/community:line@1.3"));
         return reported(reporter, peer, stage, cause, minute);
     }
 
     private AuditEvent reported(
             int reporter, int peer, Stage stage, ReportCause cause, double minute) {
-        var origin =
-                new ReportOrigin(
-                        node(reporter),
-                        new ReportId(1, ++reports),
-                        stage == Stage.RELAYED ? Way.RELAY : Way.DIRECT,
-                        cause,
-                        minute(minute + 1),
-                        new HybridTimestamp(minute(minute).toEpochMilli(), 2),
-                        minute(minute + 60));
-        var event =
-                switch (stage) {
-                    case PLANNED -> new TunnelEvent.Planned(origin);
-                    case ESTABLISHED -> new TunnelEvent.Established(origin);
-                    case RELAYED -> new TunnelEvent.Relayed(origin);
-                    case LOST -> new TunnelEvent.Lost(origin);
-                    case MOVED -> new TunnelEvent.Moved(origin);
-                    case REKEYED -> new TunnelEvent.Rekeyed(origin);
-                    case REFUSED -> new TunnelEvent.Refused(origin);
-                    case REMOVED -> new TunnelEvent.Removed(origin);
-                };
+        var path = stage == Stage.RELAYED ? PathKind.RELAY : PathKind.DIRECT;
+        var event = new TunnelEvent.StageChanged(stage, path, cause, origin(reporter, minute));
         return toAuditEvent(tunnelId(reporter, peer), event, minute + 60);
+    }
+
+    private ReportOrigin origin(int reporter, double minute) {
+        return new ReportOrigin(
+                node(reporter),
+                new ReportId(1, ++reports),
+                minute(minute + 1),
+                new HybridTimestamp(minute(minute).toEpochMilli(), 2),
+                minute(minute + 60));
     }
 
     /**
@@ -157,7 +153,8 @@ public final class AuditEventFactory {
      */
     AuditEvent forwarded(int node, double minute) {
         var upTo = new ReportId(1, ++reports);
-        return toAuditEvent(id(node), new NodeEvent.Told(node(node + 1), upTo), minute);
+        return toAuditEvent(
+                id(node), new NodeEvent.TunnelReportsAcked(node(node + 1), upTo), minute);
     }
 
     /** Stores a checkpoint that states that a tunnel's reports up to a time have expired. */

@@ -5,6 +5,7 @@ package io.selvedge.actors.audit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.command.RemovalReason;
+import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
@@ -12,7 +13,6 @@ import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.serialization.EventExamples;
-import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
 import io.selvedge.model.ReportCause;
@@ -54,6 +54,7 @@ class AuditEventMapperTest {
                         "rejected records from 10.99.2.2 (7 times)",
                         "repaired configuration drift in nft (2 operations)",
                         "component 'underlay' has a fault",
+                        "tunnel down: no pod traffic passes (peer uid-2)",
                         "the node has planned tunnels to uid-2",
                         "dropped 12 reports because the outbox was full",
                         "received a report that requires a newer version of Selvedge");
@@ -61,7 +62,7 @@ class AuditEventMapperTest {
 
     @Test
     void replacesControlCharactersInReports() {
-        var refused = new Report.RecordRefused("\u001b[2J\u0000", 1, ReportCause.of("a\nb"));
+        var refused = new Report.RecordRejected("\u001b[2J\u0000", 1, ReportCause.of("a\nb"));
         var timestamped = new TimestampedReport(WRITTEN, HybridTimestamp.ZERO, refused);
         var entry = read(new NodeEvent.Reported(new ReportId(1, 1), timestamped, WRITTEN)).entry();
         assertThat(entry.message()).isEqualTo("rejected a record from \uFFFD[2J\uFFFD");
@@ -75,13 +76,15 @@ class AuditEventMapperTest {
         boolean isReported =
                 event instanceof TunnelEvent
                         || event instanceof NodeEvent.Reported
-                        || event instanceof NodeEvent.Missed;
+                        || event instanceof NodeEvent.ReportsLost;
         assertThat(entry.reporter()).isEqualTo(isReported ? "beijing/uid-1" : null);
         assertThat(entry.receivedAt())
                 .isEqualTo(isReported ? Instant.parse("2026-11-22T10:15:31Z") : WRITTEN);
         assertThat(entry.nodeTime())
                 .isEqualTo(isReported ? Instant.parse("2026-11-22T10:15:30.125Z") : null);
-        if (isReported && !(event instanceof NodeEvent.Missed)) {
+        if (event instanceof TunnelEvent.HealthChanged) {
+            assertThat(entry.cause()).hasToString("as found: no reply");
+        } else if (isReported && !(event instanceof NodeEvent.ReportsLost)) {
             assertThat(entry.cause())
                     .hasToString("relay at once (Community beijing/community:line@1.3)");
         }
@@ -105,7 +108,7 @@ class AuditEventMapperTest {
 
     @Test
     void includesEpochAndRemovalReasonInText() {
-        assertThat(read(new FabricEvent.EpochBegun(2)).entry().message())
+        assertThat(read(new FabricEvent.EpochStarted(2)).entry().message())
                 .isEqualTo("authority epoch 2 started");
         assertThat(
                         read(new NodeEvent.Removed(IntentVersion.NONE, RemovalReason.REVOKED))

@@ -124,7 +124,7 @@ abstract class AuditTrailContract {
                         factory.forwarded(1, 14)));
         assertThat(entries(new Query(null, "edge1", null, null, 0, 1, true)))
                 .extracting(HistoryEntry::event)
-                .containsExactly("told");
+                .containsExactly("tunnel-reports-acked");
         assertThat(entries(new Query(null, "edge1", null, null, 0, 1, false)))
                 .extracting(HistoryEntry::event)
                 .containsExactly("declared");
@@ -258,8 +258,11 @@ abstract class AuditTrailContract {
                 List.of(
                         factory.tunnelHealth(1, 2, HealthChange.Level.DOWN, "no reply", 10),
                         factory.tunnelHealth(2, 1, HealthChange.Level.DOWN, "FORWARD drops", 11),
-                        factory.nodeReport(2, fault.toNodeReport(), 12),
-                        factory.nodeReport(2, HealthChange.started(), 14),
+                        factory.nodeReport(2, new Report.Health(null, fault), 12),
+                        factory.nodeReport(
+                                2,
+                                new Report.Started(ReportCause.of("the node agent started")),
+                                14),
                         factory.foundAtStartup(2, 1, Stage.ESTABLISHED, 14),
                         factory.tunnelHealth(1, 2, HealthChange.Level.HEALTHY, "recovered", 20),
                         factory.tunnelHealth(2, 1, HealthChange.Level.HEALTHY, "recovered", 20)));
@@ -301,12 +304,12 @@ abstract class AuditTrailContract {
     }
 
     @Test
-    void discardsHealthWhenAgentIsRolledBackOrTunnelIsRemoved() throws Exception {
+    void discardsHealthWhenTunnelIsRemoved() throws Exception {
         recordEstablishedTunnel();
         record(
                 List.of(
                         factory.tunnelHealth(2, 1, HealthChange.Level.DOWN, "dropped", 10),
-                        factory.nodeReport(2, new Report.Started(ReportCause.of("started")), 12),
+                        factory.tunnelHealth(2, 1, HealthChange.Level.HEALTHY, "recovered", 12),
                         factory.tunnelHealth(1, 2, HealthChange.Level.DOWN, "no reply", 14),
                         factory.reported(1, 2, Stage.REMOVED, 16),
                         factory.reported(1, 2, Stage.ESTABLISHED, 17)));
@@ -321,7 +324,8 @@ abstract class AuditTrailContract {
     @Test
     void showsSwitchedOffEdgeAsUnknownAndItsConnectorAsHealthy() throws Exception {
         recordEstablishedTunnel();
-        var healthy = new HealthChange(HealthChange.Level.HEALTHY, 1, "first").toNodeReport();
+        var healthy =
+                new Report.Health(null, new HealthChange(HealthChange.Level.HEALTHY, 1, "first"));
         record(List.of(factory.nodeReport(1, healthy, 2), factory.nodeReport(2, healthy, 2)));
         record(List.of(factory.tunnelHealth(1, 2, HealthChange.Level.DOWN, "no reply", 10)));
         assertThat(trail().statusAt(minute(11)).nodes())

@@ -42,7 +42,8 @@ class FabricStatusBuilderTest {
                         new EntityId(EntityKind.NODE, "a"),
                         later,
                         new AuditFact.OfNode(
-                                "a", List.of("edge"), "", "", "", List.of("line"), List.of())));
+                                "a", List.of("edge"), "", "", "", List.of("line"), List.of()),
+                        null));
 
         assertThat(builder.at(later, Map::of).nodes().getFirst().since()).isEqualTo(Instant.EPOCH);
     }
@@ -55,11 +56,11 @@ class FabricStatusBuilderTest {
     }
 
     private void tunnel(String low, String high) {
-        var fact = new AuditFact.TunnelEnd(low, TunnelHealth.ESTABLISHED, "direct");
+        var fact = new AuditFact.TunnelEnd(low, TunnelHealth.ESTABLISHED, "direct", false);
         add(EntityKind.TUNNEL, low + "|" + high, fact);
     }
 
     private void add(EntityKind kind, String id, AuditFact fact) {
-        builder.add(new DatedFact(new EntityId(kind, id), Instant.EPOCH, fact));
+        builder.add(new DatedFact(new EntityId(kind, id), Instant.EPOCH, fact, null));
     }
 }

@@ -102,7 +102,7 @@ final class FlappingFabric implements AutoCloseable {
                                         desired.localRoutes()));
         project();
         trail().nodeNames().forEach((subject, name) -> subjects.put(name, subject));
-        send(new NodeCommand.Open(new ReportMessage.Hello(7, 0), now()));
+        send(new NodeCommand.OpenReportEpoch(new ReportMessage.Hello(7, 0), now()));
     }
 
     /** Advances the simulated time. The projections do not run in the meantime. */
@@ -119,10 +119,12 @@ final class FlappingFabric implements AutoCloseable {
                                 new Report.Tunnel(
                                         Subject.parse(subject("node2")),
                                         direct ? Report.Stage.ESTABLISHED : Report.Stage.RELAYED,
-                                        direct ? Report.Way.DIRECT : Report.Way.RELAY,
+                                        direct ? Report.PathKind.DIRECT : Report.PathKind.RELAY,
                                         ReportCause.of("the uplink changed"))));
             }
-            send(new NodeCommand.Take(new ReportMessage.Batch(1, first, first, reports), now()));
+            send(
+                    new NodeCommand.AcceptReports(
+                            new ReportMessage.Batch(1, first, first, reports), now()));
         }
     }
 
@@ -168,7 +170,10 @@ final class FlappingFabric implements AutoCloseable {
     FlappingFabric restoreTo(JournalSettings target) throws Exception {
         var key = FabricFixture.signer().key();
         var backup = new ByteArrayOutputStream();
-        JournalBackups.export(settings, new BackupHeader("beijing", key, key, now(), null), backup);
+        JournalBackups.export(
+                settings,
+                new BackupHeader("beijing", key, key, now(), null, new TreeMap<>()),
+                backup);
         JournalBackups.restore(
                 target,
                 TestJournals.singleNode("c1"),

@@ -35,7 +35,7 @@ abstract class JdbcAuditTrailContract extends AuditTrailContract {
             journal = Journal.open(settings(directory), TestJournals.singleNode("c1"));
         }
         try (var connection = database().getConnection()) {
-            for (var table : List.of("standing", "history", "entity_name")) {
+            for (var table : List.of("audit_fact", "history", "entity_name")) {
                 Sql.update(connection, "DELETE FROM " + table);
             }
         }

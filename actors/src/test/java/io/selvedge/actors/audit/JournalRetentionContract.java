@@ -65,7 +65,7 @@ abstract class JournalRetentionContract {
             fabric.flap(365);
             fabric.project();
             prune();
-            for (var table : new String[] {"event_journal", "event_tag", "history", "standing"}) {
+            for (var table : new String[] {"event_journal", "event_tag", "history", "audit_fact"}) {
                 assertThat(fabric.count(table)).as(table).isLessThan(bound);
             }
             assertThat(fabric.count("snapshot")).isLessThan(12);
@@ -142,7 +142,7 @@ abstract class JournalRetentionContract {
         assertThat(pruner(reads).prune(cutoff).deleted()).isZero();
         fabric.project();
         long events = fabric.count("event_journal");
-        long facts = fabric.count("standing");
+        long facts = fabric.count("audit_fact");
 
         Callable<?> crash =
                 () -> {
@@ -153,7 +153,7 @@ abstract class JournalRetentionContract {
         assertThat(failed.problem()).contains("the connection was lost");
         assertThat(fabric.count("event_journal")).isEqualTo(events);
         assertThat(fabric.count("history")).isEqualTo(events);
-        assertThat(fabric.count("standing")).isEqualTo(facts);
+        assertThat(fabric.count("audit_fact")).isEqualTo(facts);
         assertThat(fabric.trail().expiredUntil()).isNull();
 
         // Another cloud node deletes more after this one has selected its events.

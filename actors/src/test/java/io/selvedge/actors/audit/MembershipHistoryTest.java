@@ -11,6 +11,7 @@ import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.actors.publication.RecordOwnership;
 import io.selvedge.actors.resource.ResourceEvent;
+import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterMembership;
 import io.selvedge.model.Payload;
@@ -33,7 +34,11 @@ class MembershipHistoryTest {
                         admitted.controlCidr(),
                         new TreeSet<>(),
                         new TreeMap<>(),
-                        true);
+                        true,
+                        new TreeSet<>(),
+                        false,
+                        0,
+                        AddressTranslation.NONE);
 
         assertThat(audit(admitted).entity().id()).isEqualTo("shanghai");
         assertThat(audit(admitted).entry().message())
@@ -58,7 +63,7 @@ class MembershipHistoryTest {
                         new TreeSet<>(),
                         true,
                         1,
-                        null);
+                        AddressTranslation.NONE);
 
         assertThat(audit(left).entry().message())
                 .isEqualTo("cluster shanghai left the cluster set");
@@ -72,11 +77,29 @@ class MembershipHistoryTest {
         assertThat(audit(joined).entry().message())
                 .startsWith("joined the cluster set of host wuhan");
         assertThat(
-                        audit(new ClusterMembership("wuhan", joined.hostRoot(), false))
+                        audit(
+                                        new ClusterMembership(
+                                                "wuhan",
+                                                joined.hostRoot(),
+                                                false,
+                                                new TreeSet<>(),
+                                                new TreeSet<>(),
+                                                new TreeSet<>(),
+                                                0))
                                 .entry()
                                 .message())
                 .startsWith("left the cluster set");
-        assertThat(audit(new ClusterMembership("beijing", joined.hostRoot(), true)).name())
+        assertThat(
+                        audit(
+                                        new ClusterMembership(
+                                                "beijing",
+                                                joined.hostRoot(),
+                                                true,
+                                                new TreeSet<>(),
+                                                new TreeSet<>(),
+                                                new TreeSet<>(),
+                                                0))
+                                .name())
                 .as("the name of the Fabric")
                 .isNull();
     }

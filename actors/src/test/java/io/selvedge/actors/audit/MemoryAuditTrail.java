@@ -112,7 +112,7 @@ public final class MemoryAuditTrail implements AuditTrail, EntityNameResolver {
             var since = last.get(part);
             if (change.fact() != null && since != null) {
                 var at = Instant.ofEpochMilli(since.millis());
-                builder.add(new DatedFact(part.entity(), at, change.fact()));
+                builder.add(new DatedFact(part.entity(), at, change.fact(), null));
             }
         });
         health.forEach((part, changes) -> {

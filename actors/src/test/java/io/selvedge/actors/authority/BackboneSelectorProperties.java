@@ -4,6 +4,7 @@ package io.selvedge.actors.authority;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
@@ -94,7 +95,7 @@ class BackboneSelectorProperties {
 
     /** Another selection would replace the backbone tunnels of existing fabrics. */
     @Example
-    void selectsTheLinksOfEarlierReleases() {
+    void keepsTheSelectionStable() {
         var random = new Random(1);
         var selections = new ArrayList<Map<String, SortedSet<String>>>();
         for (int publicOneIn : List.of(2, 10, 100)) {
@@ -119,7 +120,10 @@ class BackboneSelectorProperties {
                 new TreeSet<>(),
                 random.nextInt(publicOneIn) == 0
                         ? List.of(IpAddress.parse("10.99.1.1"))
-                        : List.of());
+                        : List.of(),
+                new TreeSet<>(),
+                CloudToEdgePolicy.PODS_ONLY,
+                0);
     }
 
     private static Map<String, Set<String>> linked(
@@ -155,9 +159,10 @@ class BackboneSelectorProperties {
                             "",
                             "",
                             new TreeSet<>(),
-                            hasPublicAddress
-                                    ? List.of(IpAddress.parse("10.99.1." + i))
-                                    : List.of()));
+                            hasPublicAddress ? List.of(IpAddress.parse("10.99.1." + i)) : List.of(),
+                            new TreeSet<>(),
+                            CloudToEdgePolicy.PODS_ONLY,
+                            0));
         }
         return nodes;
     }

@@ -16,6 +16,8 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
@@ -251,9 +253,9 @@ class BackupProperties {
     private static List<JournaledEvent> imported(List<JournaledEvent> backup) {
         var imported = new ArrayList<>(backup);
         if (!backup.isEmpty()) {
-            var cluster = new EntityId(EntityKind.CLUSTER, "beijing");
+            var cluster = new EntityId(EntityKind.FABRIC, "beijing");
             imported.add(
-                    new JournaledEvent(cluster, new FabricEvent.EpochBegun(epoch(backup) + 1)));
+                    new JournaledEvent(cluster, new FabricEvent.EpochStarted(epoch(backup) + 1)));
         }
         return imported;
     }
@@ -276,7 +278,7 @@ class BackupProperties {
                 .mapToLong(each ->
                         switch (each.event()) {
                             case FabricEvent.Created created -> created.epoch();
-                            case FabricEvent.EpochBegun(var epoch) -> epoch;
+                            case FabricEvent.EpochStarted(var epoch) -> epoch;
                             default -> 0;
                         })
                 .max()
@@ -304,8 +306,9 @@ class BackupProperties {
                 payload.fabricCidr(),
                 granted,
                 payload.mtu(),
-                payload.lanKey(),
-                CloudNetwork.NONE);
+                CloudNetwork.NONE,
+                ConnectorPorts.DEFAULT,
+                FabricDns.DEFAULT);
     }
 
     private static SortedSet<RecordPublicKey> revoked(View view) {

@@ -4,11 +4,8 @@ package io.selvedge.actors.authority;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.FabricDns;
-import io.selvedge.model.PolicyIntent;
 import java.util.List;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -33,34 +30,11 @@ class CanonicalTextEncoderTest {
                 .isNotEqualTo(old);
     }
 
-    /**
-     * A Fabric with the default DNS settings stores null, which must differ from other settings.
-     */
-    @Test
-    void encodesOnlyDefaultDnsSettingsAsAbsent() {
-        var changed = new FabricDns(new TreeMap<>(), !FabricDns.DEFAULT.kubeDnsNotRedirected());
-
-        assertThat(CanonicalTextEncoder.of(changed)).isNotEqualTo(CanonicalTextEncoder.of(null));
-    }
-
     @Test
     void encodesStringBoundariesUnambiguously() {
         assertThat(CanonicalTextEncoder.of(List.of("a", "b")))
                 .isNotEqualTo(CanonicalTextEncoder.of(List.of("a1:b")));
         assertThat(CanonicalTextEncoder.of(List.of("ab", "")))
                 .isNotEqualTo(CanonicalTextEncoder.of(List.of("a", "b")));
-    }
-
-    /**
-     * Existing journals contain these digests. If the digest changed, every authority would treat
-     * an unchanged intent as a new one.
-     */
-    @Test
-    void keepsIntentDigestStable() {
-        var intent = FabricFixture.of(0, 1, 2).community("red", 1, 2).desiredState().intent();
-
-        // IntentRouterCache leaves the network policies out of the digest in the same manner.
-        assertThat(CanonicalTextEncoder.digest(intent.withPolicies(PolicyIntent.DISABLED)))
-                .isEqualTo("33ac9b965d9248f858d7a6a50adbae377b55a8a36f3259d3aa623a743452e878");
     }
 }

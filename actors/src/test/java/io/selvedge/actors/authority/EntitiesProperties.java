@@ -93,9 +93,10 @@ class EntitiesProperties {
                 .forEach(events ->
                         events.forEach(event -> {
                             switch (event) {
-                                case FabricEvent.AddressGiven(_, var address) ->
+                                case FabricEvent.AddressAllocated(_, var address) ->
                                         allocated.add(address);
-                                case FabricEvent.PodsGiven(_, var pods) -> allocated.add(pods);
+                                case FabricEvent.PodCidrAllocated(_, var pods) ->
+                                        allocated.add(pods);
                                 default -> {}
                             }
                         }));

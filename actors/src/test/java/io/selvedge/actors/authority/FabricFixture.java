@@ -5,12 +5,18 @@ package io.selvedge.actors.authority;
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Role;
 import io.selvedge.replication.record.RecordSigner;
@@ -81,9 +87,23 @@ public record FabricFixture(
         }
         var fabric =
                 new FabricIntent(
-                        "beijing", cidrs("10.244.0.0/16"), cidrs("10.96.0.0/16"), connectors);
+                        "beijing",
+                        cidrs("10.244.0.0/16"),
+                        cidrs("10.96.0.0/16"),
+                        connectors,
+                        new TreeSet<>(),
+                        null,
+                        CloudNetwork.NONE,
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT);
         return new DesiredState(
-                new Intent(fabric, nodeIntents, communityIntents),
+                new Intent(
+                        fabric,
+                        nodeIntents,
+                        communityIntents,
+                        new TreeMap<>(),
+                        ClusterSetIntent.NONE,
+                        PolicyIntent.EMPTY),
                 registrations,
                 cidrs(localRoutes));
     }
@@ -128,7 +148,10 @@ public record FabricFixture(
                 "",
                 "",
                 cidrs("10.244." + number + ".0/24"),
-                List.of());
+                List.of(),
+                new TreeSet<>(),
+                CloudToEdgePolicy.PODS_ONLY,
+                0);
     }
 
     public static Registration keys(int node, int generation) {

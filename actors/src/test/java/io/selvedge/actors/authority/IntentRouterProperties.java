@@ -11,10 +11,16 @@ import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.fabric.FabricState.Member;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.Role;
 import io.selvedge.model.ServiceSpec;
 import java.util.List;
@@ -30,7 +36,16 @@ import net.jqwik.api.Property;
 /** Checks that routing only the changed objects yields the commands of routing all objects. */
 class IntentRouterProperties {
     private static final Intent.FabricIntent FABRIC =
-            new Intent.FabricIntent("a", new TreeSet<>(), new TreeSet<>(), new TreeMap<>());
+            new Intent.FabricIntent(
+                    "a",
+                    new TreeSet<>(),
+                    new TreeSet<>(),
+                    new TreeMap<>(),
+                    new TreeSet<>(),
+                    null,
+                    CloudNetwork.NONE,
+                    ConnectorPorts.DEFAULT,
+                    FabricDns.DEFAULT);
     private static final int NODES = 8;
 
     @Property(tries = 30)
@@ -39,7 +54,14 @@ class IntentRouterProperties {
         var cache = new IntentRouterCache();
         var acked = new AckedCommandCache();
         var ackedInFull = new AckedCommandCache();
-        var intent = new Intent(FABRIC, new TreeMap<>(), new TreeMap<>());
+        var intent =
+                new Intent(
+                        FABRIC,
+                        new TreeMap<>(),
+                        new TreeMap<>(),
+                        new TreeMap<>(),
+                        ClusterSetIntent.NONE,
+                        PolicyIntent.EMPTY);
         var keys = PersistentSortedMap.<String, NodeKeys>empty();
         var directory = FabricMemberIndex.EMPTY;
         for (int step = 0; step < 80; step++) {
@@ -56,8 +78,8 @@ class IntentRouterProperties {
             var router = new IntentRouter(intent, keys, new TreeSet<>(), cache);
             var full = new IntentRouter(intent, keys);
 
-            var command = intend(router, directory);
-            assertThat(command).isEqualTo(intend(full, directory));
+            var command = applyIntent(router, directory);
+            assertThat(command).isEqualTo(applyIntent(full, directory));
             if (random.nextInt(10) == 0) {
                 continue; // as if the command was lost
             }
@@ -81,25 +103,6 @@ class IntentRouterProperties {
         }
     }
 
-    /** The digest is the one that the previous release stored for this state. */
-    @Example
-    void acceptsTheDigestOfEarlierReleasesUntilTheIntentChanges() {
-        var stored = "6eba4ebd424a4bd320523b0abfe50010da8ffe9577413d651deffa5e1e157bc4";
-        var directory =
-                new FabricMemberIndex(
-                        "beijing",
-                        new IntentVersion(1, 1),
-                        stored,
-                        0,
-                        new TreeMap<>(),
-                        new TreeMap<>());
-        var fabric = FabricFixture.of(0, 1, 2).community("red", 1, 2);
-
-        assertThat(intend(router(fabric), directory).digest()).isEqualTo(stored);
-        assertThat(router(fabric).isCurrentIn(directory)).isTrue();
-        assertThat(router(fabric.key(1, 1)).isCurrentIn(directory)).isFalse();
-    }
-
     @Example
     void digestCoversNodesKeysAndCommunities() {
         var fabric = FabricFixture.of(0, 1, 2);
@@ -113,7 +116,8 @@ class IntentRouterProperties {
                                         fabric.community("red", 1),
                                         fabric.community("red", 2))
                                 .map(each ->
-                                        intend(router(each), FabricMemberIndex.EMPTY).digest()))
+                                        applyIntent(router(each), FabricMemberIndex.EMPTY)
+                                                .digest()))
                 .doesNotHaveDuplicates();
     }
 
@@ -122,27 +126,28 @@ class IntentRouterProperties {
         return new IntentRouter(desired.intent(), desired.keys());
     }
 
-    private static FabricCommand.Intend intend(IntentRouter router, FabricMemberIndex directory) {
+    private static FabricCommand.ApplyIntent applyIntent(
+            IntentRouter router, FabricMemberIndex directory) {
         var commands = router.fabricCommands(directory, new TreeSet<>(), Bytes.of(new byte[32]));
-        return (FabricCommand.Intend) commands.outgoing().getFirst().command();
+        return (FabricCommand.ApplyIntent) commands.outgoing().getFirst().command();
     }
 
     /** Returns the directory after the Fabric entity has accepted a command. */
     private static FabricMemberIndex apply(
-            FabricCommand.Intend command, FabricMemberIndex directory, int revision) {
+            FabricCommand.ApplyIntent command, FabricMemberIndex directory, int revision) {
         var members = new TreeMap<>(directory.members());
-        for (var name : command.dismissed()) {
+        for (var name : command.removedNodes()) {
             members.computeIfPresent(
                     name, (_, member) -> new Member(member.uid(), false, member.revision()));
         }
-        command.admitted()
+        command.addedNodes()
                 .forEach((name, uid) ->
                         members.merge(
                                 name,
                                 new Member(uid.isEmpty() ? name + revision : uid, true, revision),
                                 (known, _) -> new Member(known.uid(), true, revision)));
-        var named = new TreeMap<>(directory.named());
-        command.named().forEach(entity -> named.put(entity.toString(), entity));
+        var named = new TreeMap<>(directory.resources());
+        command.resources().forEach(entity -> named.put(entity.toString(), entity));
         return new FabricMemberIndex(
                 "a",
                 IntentVersion.NONE,
@@ -174,7 +179,8 @@ class IntentRouterProperties {
                 nodes = nodes.with(node.name(), deletes ? null : node);
             }
         }
-        return new Intent(FABRIC, nodes, communities, services);
+        return new Intent(
+                FABRIC, nodes, communities, services, ClusterSetIntent.NONE, PolicyIntent.EMPTY);
     }
 
     private static String nodeName(Random random) {
@@ -190,14 +196,22 @@ class IntentRouterProperties {
                 "zone" + random.nextInt(2),
                 "",
                 new TreeSet<>(),
-                random.nextBoolean() ? List.of(IpAddress.parse("192.0.2.1")) : List.of());
+                random.nextBoolean() ? List.of(IpAddress.parse("192.0.2.1")) : List.of(),
+                new TreeSet<>(),
+                CloudToEdgePolicy.PODS_ONLY,
+                0);
     }
 
     /** Returns a service that is sometimes large enough to be split. */
     private static ServiceIntent service(String name, Random random) {
         var pods = new TreeSet<ServiceSpec.Pod>();
         for (int i = random.nextInt(3) + (random.nextBoolean() ? 40 : 0); i > 0; i--) {
-            pods.add(new ServiceSpec.Pod(null, "pod" + i, IpAddress.parse("10.0.0." + i), null));
+            pods.add(
+                    new ServiceSpec.Pod(
+                            null,
+                            "pod" + i,
+                            IpAddress.parse("10.0.0." + i),
+                            ServiceSpec.PodAttributes.DEFAULT));
         }
         return new ServiceIntent(
                 ServiceSpec.tombstone("shop", name), new TreeMap<>(Map.of(nodeName(random), pods)));

@@ -4,10 +4,16 @@ package io.selvedge.actors.authority;
 
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.PodPool;
+import io.selvedge.model.PolicyIntent;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
@@ -33,14 +39,24 @@ final class PodPoolFixtures {
                         old.clusterCidrs(),
                         old.serviceCidrs(),
                         old.connectors(),
-                        new TreeSet<>(pools));
+                        new TreeSet<>(pools),
+                        null,
+                        CloudNetwork.NONE,
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT);
         var nodes = new TreeMap<String, NodeIntent>();
         desired.intent()
                 .nodes()
                 .forEach((name, node) ->
                         nodes.put(name, random.nextBoolean() ? node : withoutPods(node)));
         return new DesiredState(
-                new Intent(fabric, nodes, desired.intent().communities()),
+                new Intent(
+                        fabric,
+                        nodes,
+                        desired.intent().communities(),
+                        new TreeMap<>(),
+                        ClusterSetIntent.NONE,
+                        PolicyIntent.EMPTY),
                 desired.registrations(),
                 desired.localRoutes());
     }
@@ -54,6 +70,9 @@ final class PodPoolFixtures {
                 node.zone(),
                 node.region(),
                 new TreeSet<>(),
-                node.publicAddresses());
+                node.publicAddresses(),
+                new TreeSet<>(),
+                CloudToEdgePolicy.PODS_ONLY,
+                0);
     }
 }

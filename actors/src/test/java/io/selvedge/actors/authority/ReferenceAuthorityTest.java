@@ -10,6 +10,11 @@ import io.selvedge.actors.authority.ReferenceAuthority.Decision;
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
@@ -19,6 +24,7 @@ import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.Roster;
+import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
@@ -204,8 +210,20 @@ class ReferenceAuthorityTest {
                         cluster,
                         FabricFixture.cidrs(clusterCidr),
                         FabricFixture.cidrs("10.96.0.0/16"),
-                        new TreeMap<>());
-        var intent = new Intent(fabric, desired.intent().nodes(), desired.intent().communities());
+                        new TreeMap<>(),
+                        new TreeSet<>(),
+                        null,
+                        CloudNetwork.NONE,
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT);
+        var intent =
+                new Intent(
+                        fabric,
+                        desired.intent().nodes(),
+                        desired.intent().communities(),
+                        new TreeMap<>(),
+                        ClusterSetIntent.NONE,
+                        PolicyIntent.EMPTY);
         return new DesiredState(intent, desired.registrations(), desired.localRoutes());
     }
 
@@ -238,8 +256,18 @@ class ReferenceAuthorityTest {
                                 node.zone(),
                                 node.region(),
                                 node.podCidrs(),
-                                node.publicAddresses()));
-        var intent = new Intent(desired.intent().fabric(), nodes, desired.intent().communities());
+                                node.publicAddresses(),
+                                new TreeSet<>(),
+                                CloudToEdgePolicy.PODS_ONLY,
+                                0));
+        var intent =
+                new Intent(
+                        desired.intent().fabric(),
+                        nodes,
+                        desired.intent().communities(),
+                        new TreeMap<>(),
+                        ClusterSetIntent.NONE,
+                        PolicyIntent.EMPTY);
         return new DesiredState(intent, desired.registrations(), desired.localRoutes());
     }
 

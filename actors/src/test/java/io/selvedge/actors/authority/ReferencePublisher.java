@@ -8,7 +8,10 @@ import io.selvedge.actors.authority.AuthorityState.Created;
 import io.selvedge.actors.authority.ReferenceAuthority.Decision;
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
@@ -158,7 +161,10 @@ final class ReferencePublisher {
                         intent.fabric().serviceCidrs(),
                         state.fabricCidr(),
                         connectors,
-                        MTU));
+                        MTU,
+                        CloudNetwork.NONE,
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT));
     }
 
     private void publishGrants() {

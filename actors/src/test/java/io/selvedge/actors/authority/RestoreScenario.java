@@ -58,6 +58,10 @@ public final class RestoreScenario {
     }
 
     private long epoch() {
-        return harness.authority.directory().map(FabricMemberIndex::mandate).orElseThrow().epoch();
+        return harness.authority
+                .directory()
+                .map(FabricMemberIndex::intentVersion)
+                .orElseThrow()
+                .epoch();
     }
 }

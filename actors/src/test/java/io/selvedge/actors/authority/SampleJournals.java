@@ -11,20 +11,23 @@ import io.selvedge.actors.policy.PolicyCommand;
 import io.selvedge.actors.policy.UnsignedRecord;
 import io.selvedge.actors.publication.RecordOwnership;
 import io.selvedge.actors.resource.ResourceCommand;
+import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterMembership;
 import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PolicyIndex;
+import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.Report;
+import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.Stage;
-import io.selvedge.model.Report.Way;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
@@ -63,16 +66,17 @@ public final class SampleJournals {
                     new CommandEnvelope(
                             RecordOwnership.membershipId("beijing", payload),
                             new ResourceCommand.Declare(
-                                    harness.authority.directory().orElseThrow().mandate(),
+                                    harness.authority.directory().orElseThrow().intentVersion(),
                                     payload)));
         }
         harness.authority.send(
                 new CommandEnvelope(
-                        "beijing/uid-1", new NodeCommand.Open(new Hello(7, 0), RECEIVED)));
+                        "beijing/uid-1",
+                        new NodeCommand.OpenReportEpoch(new Hello(7, 0), RECEIVED)));
         harness.authority.settle();
         harness.authority.send(
                 new CommandEnvelope(
-                        "beijing/uid-1", new NodeCommand.Take(relayed(1, 2), RECEIVED)));
+                        "beijing/uid-1", new NodeCommand.AcceptReports(relayed(1, 2), RECEIVED)));
         harness.authority.settle();
         var index =
                 List.of(
@@ -104,7 +108,7 @@ public final class SampleJournals {
                             new Report.Tunnel(
                                     Subject.parse("beijing/uid-3"),
                                     Stage.RELAYED,
-                                    Way.RELAY,
+                                    PathKind.RELAY,
                                     ReportCause.of("relay at once"))));
         }
         return new Batch(1, 1, first, reports);
@@ -134,8 +138,19 @@ public final class SampleJournals {
                         Cidr.parse("244.1.0.0/16"),
                         new TreeSet<>(List.of("shop")),
                         new TreeMap<>(Map.of("all", new TreeSet<>(List.of("edge1")))),
-                        false),
-                new ClusterMembership("wuhan", keys.recordKey(), true),
+                        false,
+                        new TreeSet<>(),
+                        false,
+                        0,
+                        AddressTranslation.NONE),
+                new ClusterMembership(
+                        "wuhan",
+                        keys.recordKey(),
+                        true,
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        0),
                 new ClusterProfile(
                         "pudong",
                         "east",
@@ -147,7 +162,7 @@ public final class SampleJournals {
 
     private static DesiredState withService(DesiredState desired) {
         var pods = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
-        var traits =
+        var attributes =
                 ServiceSpec.PodAttributes.DEFAULT
                         .withCondition(ServiceSpec.Condition.DRAINING)
                         .withHints(List.of("node1"), List.of());
@@ -156,7 +171,10 @@ public final class SampleJournals {
                 new TreeSet<>(
                         List.of(
                                 new ServiceSpec.Pod(
-                                        null, "till-0", IpAddress.parse("10.244.1.7"), traits))));
+                                        null,
+                                        "till-0",
+                                        IpAddress.parse("10.244.1.7"),
+                                        attributes))));
         var services = new TreeMap<String, ServiceIntent>();
         services.put(
                 "shop/till",
@@ -171,7 +189,13 @@ public final class SampleJournals {
                         pods));
         var intent = desired.intent();
         return new DesiredState(
-                new Intent(intent.fabric(), intent.nodes(), intent.communities(), services),
+                new Intent(
+                        intent.fabric(),
+                        intent.nodes(),
+                        intent.communities(),
+                        services,
+                        ClusterSetIntent.NONE,
+                        PolicyIntent.EMPTY),
                 desired.registrations(),
                 desired.localRoutes());
     }

@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.authority.InMemoryAuthority.Faults;
 import io.selvedge.actors.command.NodeCommand;
+import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.node.NodeState;
-import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.Hello;
 import java.util.ArrayList;
@@ -62,9 +62,9 @@ class TunnelReportsProperties {
                 .extracting(event -> ((NodeEvent.Reported) event).id().number())
                 .containsExactlyElementsOf(all);
         assertThat(authority.journals().get(TUNNEL))
-                .extracting(event -> ((TunnelEvent) event).account().report().number())
+                .extracting(event -> ((TunnelEvent) event).origin().report().number())
                 .containsExactlyElementsOf(all);
-        assertThat(((NodeState) authority.state(NODE)).past().untold()).isEmpty();
+        assertThat(((NodeState) authority.state(NODE)).retained().unacked()).isEmpty();
     }
 
     /** Returns batches that overlap, as they do when a node resends reports. */
@@ -80,10 +80,11 @@ class TunnelReportsProperties {
     }
 
     private static CommandEnvelope open(long nonce) {
-        return new CommandEnvelope(NODE.id(), new NodeCommand.Open(new Hello(nonce, 0), RECEIVED));
+        return new CommandEnvelope(
+                NODE.id(), new NodeCommand.OpenReportEpoch(new Hello(nonce, 0), RECEIVED));
     }
 
     private static CommandEnvelope take(Batch batch) {
-        return new CommandEnvelope(NODE.id(), new NodeCommand.Take(batch, RECEIVED));
+        return new CommandEnvelope(NODE.id(), new NodeCommand.AcceptReports(batch, RECEIVED));
     }
 }

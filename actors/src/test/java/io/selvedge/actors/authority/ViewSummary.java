@@ -49,14 +49,13 @@ record ViewSummary(
         return new ViewSummary(
                 settings == null
                         ? "none"
-                        : "%s %s %s %s %d %s"
+                        : "%s %s %s %s %d"
                                 .formatted(
                                         settings.payload().cluster(),
                                         settings.payload().clusterCidrs(),
                                         settings.payload().serviceCidrs(),
                                         nodeNames(settings.payload().connectors().keySet(), names),
-                                        settings.payload().mtu(),
-                                        settings.payload().lanKey().hex()),
+                                        settings.payload().mtu()),
                 grants,
                 communities,
                 revoked);

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BackupReaderTest {
     @Test
@@ -16,5 +18,17 @@ class BackupReaderTest {
         assertThatThrownBy(() -> new BackupReader("backup", text))
                 .isInstanceOf(BackupException.class)
                 .hasMessageContaining("corrupt at line 1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {BackupWriter.VERSION - 1, BackupWriter.VERSION + 1})
+    void rejectsAnotherFormatVersion(int version) {
+        var line = "{\"%s\":%d}\n".formatted(BackupWriter.FORMAT, version);
+        var text = new ByteArrayInputStream(line.getBytes(StandardCharsets.UTF_8));
+        assertThatThrownBy(() -> new BackupReader("b.jsonl", text))
+                .isInstanceOf(BackupException.class)
+                .hasMessageContainingAll(
+                        "b.jsonl has format version " + version,
+                        "use the build that created the backup");
     }
 }

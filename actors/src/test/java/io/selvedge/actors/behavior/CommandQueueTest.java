@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import akka.actor.testkit.typed.javadsl.BehaviorTestKit;
 import akka.actor.typed.javadsl.Behaviors;
-import io.selvedge.actors.behavior.EntityMessage.Order;
+import io.selvedge.actors.behavior.EntityMessage.CommandRequest;
 import io.selvedge.actors.behavior.EntityMessage.ProcessNext;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
@@ -53,6 +53,6 @@ class CommandQueueTest {
 
     private static EntityMessage order(int revision) {
         var version = new IntentVersion(1, revision);
-        return new Order(new ResourceCommand.Remove(EntityKind.COMMUNITY, version), null);
+        return new CommandRequest(new ResourceCommand.Remove(EntityKind.COMMUNITY, version), null);
     }
 }

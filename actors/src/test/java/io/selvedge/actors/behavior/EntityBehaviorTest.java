@@ -8,7 +8,7 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.authority.FabricFixture;
-import io.selvedge.actors.behavior.EntityMessage.Order;
+import io.selvedge.actors.behavior.EntityMessage.CommandRequest;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.NodeCommand;
@@ -51,7 +51,7 @@ class EntityBehaviorTest {
                 var declare = new NodeCommand.Declare(new IntentVersion(1, 1), spec);
 
                 kit.spawn(EntityBehavior.create(id, definition, callbacks))
-                        .tell(new Order(declare, replies.ref()));
+                        .tell(new CommandRequest(declare, replies.ref()));
 
                 assertThat(replies.receiveMessage(Duration.ofMinutes(1)).outgoing())
                         .extracting(CommandEnvelope::command)

@@ -8,24 +8,26 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.serialization.SerializationExtension;
 import akka.serialization.Serializers;
 import com.typesafe.config.ConfigFactory;
-import io.selvedge.actors.behavior.EntityMessage.Order;
+import io.selvedge.actors.behavior.EntityMessage.CommandRequest;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.ReportOrigin;
 import io.selvedge.actors.command.TunnelCommand;
-import io.selvedge.actors.command.TunnelReport;
+import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.ReportId;
+import io.selvedge.actors.policy.PolicyCommand;
 import io.selvedge.actors.serialization.EventExamples;
 import io.selvedge.actors.serialization.JournalJacksonModule;
 import io.selvedge.actors.sharding.AuthoritySharding;
+import io.selvedge.model.Bytes;
 import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.Stage;
-import io.selvedge.model.Report.Way;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
@@ -50,7 +52,7 @@ class EntityMessageTest {
     private static final Subject EDGE = new Subject("beijing", "uid-1");
     private static final ActorTestKit KIT =
             ActorTestKit.create(
-                    ConfigFactory.parseString("selvedge.sharding.seal-key = \"5e5e\"")
+                    ConfigFactory.parseString("selvedge.sharding.hmac-key = \"5e5e\"")
                             .withFallback(
                                     ConfigFactory.parseResources(
                                             AuthoritySharding.class, "sharding.conf"))
@@ -68,24 +70,24 @@ class EntityMessageTest {
                 EventExamples.reports().stream()
                         .map(report -> new TimestampedReport(AT, new HybridTimestamp(7, 1), report))
                         .toList();
-        var origin =
-                new ReportOrigin(
-                        EDGE,
-                        new ReportId(1, 2),
-                        Way.LAN,
-                        ReportCause.of("a rule"),
-                        AT,
-                        new HybridTimestamp(7, 1),
-                        AT);
+        var origin = new ReportOrigin(EDGE, new ReportId(1, 2), AT, new HybridTimestamp(7, 1), AT);
         return Stream.of(
-                new NodeCommand.Open(new Hello(Long.MIN_VALUE, 3), AT),
-                new NodeCommand.Take(new Batch(1, 2, 3, reports), AT),
+                new NodeCommand.OpenReportEpoch(new Hello(Long.MIN_VALUE, 3), AT),
+                new NodeCommand.AcceptReports(new Batch(1, 2, 3, reports), AT),
                 new FabricCommand.Prune(
                         new IntentVersion(1, 7),
                         new TreeSet<>(List.of(new EntityId(EntityKind.SERVICE, "shop/till")))),
+                new PolicyCommand.Audit(
+                        List.of(new PolicyCommand.Audit.Entry("deleted", Bytes.EMPTY))),
                 new NodeCommand.AckTunnelReports(EDGE, new ReportId(1, 2)),
                 new TunnelCommand.DeliverReports(
-                        EDGE, List.of(new TunnelReport(Stage.MOVED, origin))));
+                        EDGE,
+                        List.of(
+                                new TunnelEvent.StageChanged(
+                                        Stage.MOVED,
+                                        PathKind.LAN,
+                                        ReportCause.of("a rule"),
+                                        origin))));
     }
 
     static Stream<ReportAck> receipts() {
@@ -95,7 +97,7 @@ class EntityMessageTest {
     @ParameterizedTest
     @MethodSource("commands")
     void roundTripsCommands(EntityCommand command) {
-        var sent = new Order(command, null);
+        var sent = new CommandRequest(command, null);
         assertThat(KIT.serializationTestKit().verifySerialization(sent, true)).isEqualTo(sent);
     }
 
@@ -103,9 +105,9 @@ class EntityMessageTest {
     @MethodSource("commands")
     void rejectsMessageWithoutValidHmac(EntityCommand command) throws Exception {
         var serialization = SerializationExtension.get(KIT.system());
-        var serializer = serialization.serializerFor(Order.class);
-        var manifest = Serializers.manifestFor(serializer, new Order(command, null));
-        byte[] bytes = serializer.toBinary(new Order(command, null));
+        var serializer = serialization.serializerFor(CommandRequest.class);
+        var manifest = Serializers.manifestFor(serializer, new CommandRequest(command, null));
+        byte[] bytes = serializer.toBinary(new CommandRequest(command, null));
         assertThat(serialization.deserialize(bytes, serializer.identifier(), manifest).isSuccess())
                 .isTrue();
 

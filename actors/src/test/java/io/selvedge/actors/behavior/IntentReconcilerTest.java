@@ -20,10 +20,12 @@ import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.resource.ResourceEvent;
+import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.ServiceSpec;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
@@ -61,7 +63,7 @@ class IntentReconcilerTest {
 
         reconciler.reconcile(ReconcilerFixtures.desiredState(FABRIC));
 
-        assertThat(entities.recipients).extracting(EntityId::kind).containsOnly(EntityKind.CLUSTER);
+        assertThat(entities.recipients).extracting(EntityId::kind).containsOnly(EntityKind.FABRIC);
     }
 
     @Test
@@ -72,7 +74,7 @@ class IntentReconcilerTest {
         reconciler.reconcile(ReconcilerFixtures.desiredState(FABRIC.key(3, 1)));
 
         assertThat(entities.recipients)
-                .filteredOn(entity -> entity.kind() != EntityKind.CLUSTER)
+                .filteredOn(entity -> entity.kind() != EntityKind.FABRIC)
                 .containsExactly(new EntityId(EntityKind.NODE, "beijing/uid-3"));
     }
 
@@ -85,7 +87,7 @@ class IntentReconcilerTest {
         reconciler.reconcile(withServices("till-b"));
 
         assertThat(entities.recipients)
-                .filteredOn(entity -> entity.kind() != EntityKind.CLUSTER)
+                .filteredOn(entity -> entity.kind() != EntityKind.FABRIC)
                 .containsExactly(new EntityId(EntityKind.SERVICE, "shop/till"));
         assertThat(authority.since(before).stream().map(each -> each.event()))
                 .isNotEmpty()
@@ -102,7 +104,9 @@ class IntentReconcilerTest {
                                 few.fabric(),
                                 few.nodes(),
                                 few.communities(),
-                                desired.intent().services()),
+                                desired.intent().services(),
+                                ClusterSetIntent.NONE,
+                                PolicyIntent.EMPTY),
                         desired.keys(),
                         desired.localRoutes()));
 
@@ -197,7 +201,7 @@ class IntentReconcilerTest {
     @Test
     void publishesAndRemovesPrunedServiceThatIsDeclaredAgain() throws Exception {
         removeManyServices();
-        var late = entities.last(EntityKind.CLUSTER);
+        var late = entities.last(EntityKind.FABRIC);
         assertThat(late.command()).isInstanceOf(FabricCommand.Prune.class);
 
         reconciler.reconcile(withServices("till-a", List.of("s1")));
@@ -215,13 +219,14 @@ class IntentReconcilerTest {
         reconciler.reconcile(withServices("till-a"));
         reconciler.reconcile(withServices("till-a", List.of("till")));
         var desk = new TreeSet<>(List.of(new EntityId(EntityKind.SERVICE, "shop/desk")));
-        var prune = new FabricCommand.Prune(authority.directory().orElseThrow().mandate(), desk);
+        var prune =
+                new FabricCommand.Prune(authority.directory().orElseThrow().intentVersion(), desk);
         entities.beforeNext = new CommandEnvelope("beijing", prune);
 
         reconciler.reconcile(withServices("till-a"));
 
         assertThat(authority.history())
-                .anyMatch(each -> each.event() instanceof FabricEvent.Pruned);
+                .anyMatch(each -> each.event() instanceof FabricEvent.ResourcesPruned);
         assertThat(servicesWithPods()).containsExactly("desk", "till");
     }
 
@@ -256,7 +261,7 @@ class IntentReconcilerTest {
                                             null,
                                             name.equals("till") ? pod : "desk-a",
                                             null,
-                                            null))));
+                                            ServiceSpec.PodAttributes.DEFAULT))));
             services.put(
                     "shop/" + name,
                     new ServiceIntent(
@@ -266,7 +271,13 @@ class IntentReconcilerTest {
         }
         var intent = desired.intent();
         return new IntentReconciler.DesiredState(
-                new Intent(intent.fabric(), intent.nodes(), intent.communities(), services),
+                new Intent(
+                        intent.fabric(),
+                        intent.nodes(),
+                        intent.communities(),
+                        services,
+                        ClusterSetIntent.NONE,
+                        PolicyIntent.EMPTY),
                 desired.keys(),
                 desired.localRoutes());
     }
@@ -288,7 +299,7 @@ class IntentReconcilerTest {
 
         assertThat(authority.history().stream().map(each -> each.event()))
                 .filteredOn(NodeEvent.Removed.class::isInstance)
-                .extracting(event -> ((NodeEvent.Removed) event).why())
+                .extracting(event -> ((NodeEvent.Removed) event).reason())
                 .containsExactly(reason);
     }
 
@@ -310,7 +321,7 @@ class IntentReconcilerTest {
                 Objects.requireNonNull(authority.directory().orElseThrow().members().get("node4"))
                         .uid();
         assertThat(entities.recipients)
-                .filteredOn(entity -> entity.kind() != EntityKind.CLUSTER)
+                .filteredOn(entity -> entity.kind() != EntityKind.FABRIC)
                 .containsExactly(new EntityId(EntityKind.NODE, "beijing/" + uid));
         assertThat(entities.directoryEntries).isOne();
     }
@@ -323,7 +334,7 @@ class IntentReconcilerTest {
 
         assertThat(reconciler.reconcile(waiting))
                 .containsExactly(NodeEntity.notJoinedMessage("node3"));
-        assertThat(entities.recipients).extracting(EntityId::kind).containsOnly(EntityKind.CLUSTER);
+        assertThat(entities.recipients).extracting(EntityId::kind).containsOnly(EntityKind.FABRIC);
         assertThat(reconciler.reconcile(ReconcilerFixtures.desiredState(FABRIC))).isEmpty();
     }
 
@@ -378,7 +389,7 @@ class IntentReconcilerTest {
             return entities.ask(entity, query)
                     .thenApply(result -> {
                         if (result instanceof FabricMemberIndex page) {
-                            directoryEntries += page.members().size() + page.named().size();
+                            directoryEntries += page.members().size() + page.resources().size();
                         }
                         return result;
                     });

@@ -14,7 +14,7 @@ import akka.persistence.jdbc.journal.dao.JournalTables.JournalAkkaSerializationR
 import akka.serialization.Serialization;
 import akka.stream.Materializer;
 import com.typesafe.config.ConfigFactory;
-import io.selvedge.actors.behavior.EntityMessage.Order;
+import io.selvedge.actors.behavior.EntityMessage.CommandRequest;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.Entity;
@@ -170,7 +170,7 @@ class JournalBatchingTest {
     }
 
     private void send(ActorRef<EntityMessage> entity) {
-        entity.tell(new Order(new NodeCommand.Found(List.of()), replies.ref()));
+        entity.tell(new CommandRequest(new NodeCommand.Recover(List.of()), replies.ref()));
     }
 
     /** Blocks all transactions until the returned action runs, and resets the counters. */

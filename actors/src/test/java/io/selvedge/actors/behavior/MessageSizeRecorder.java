@@ -4,10 +4,10 @@ package io.selvedge.actors.behavior;
 
 import akka.actor.typed.ActorRef;
 import io.selvedge.actors.authority.EntityFactory;
-import io.selvedge.actors.behavior.EntityMessage.Look;
-import io.selvedge.actors.behavior.EntityMessage.Order;
+import io.selvedge.actors.behavior.EntityMessage.CommandRequest;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
-import io.selvedge.actors.behavior.EntityMessage.Sight;
+import io.selvedge.actors.behavior.EntityMessage.QueryReply;
+import io.selvedge.actors.behavior.EntityMessage.QueryRequest;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityDefinition;
@@ -36,14 +36,14 @@ import java.util.function.ToIntFunction;
 final class MessageSizeRecorder implements EntityClient {
     private final EntityFactory factory;
     private final ToIntFunction<Object> sizeOf;
-    private final ActorRef<Sight> replyTo;
+    private final ActorRef<QueryReply> replyTo;
     private final Map<EntityId, Object> states = new HashMap<>();
     private final Map<String, Integer> maxSizes = new TreeMap<>();
     private final Set<EntityKind> disconnectedKinds = EnumSet.noneOf(EntityKind.class);
     private final List<SignedRecord> published = new ArrayList<>();
 
     MessageSizeRecorder(
-            EntityFactory factory, ToIntFunction<Object> sizeOf, ActorRef<Sight> replyTo) {
+            EntityFactory factory, ToIntFunction<Object> sizeOf, ActorRef<QueryReply> replyTo) {
         this.factory = factory;
         this.sizeOf = sizeOf;
         this.replyTo = replyTo;
@@ -79,16 +79,16 @@ final class MessageSizeRecorder implements EntityClient {
 
     @Override
     public <R extends QueryResult> CompletionStage<R> ask(EntityId entity, EntityQuery<R> query) {
-        recordSize(query.getClass(), new Look(query, replyTo));
+        recordSize(query.getClass(), new QueryRequest(query, replyTo));
         var result = answer(factory.of(entity), entity, query);
-        recordSize(result.getClass(), new Sight(result));
+        recordSize(result.getClass(), new QueryReply(result));
         return CompletableFuture.completedFuture(query.result().cast(result));
     }
 
     /** Handles a command in the same way as the actor of a sharded entity. */
     private <C extends EntityCommand, E, S> Outcome handle(
             EntityDefinition<C, E, S> definition, CommandEnvelope envelope) {
-        recordSize(envelope.command().getClass(), new Order(envelope.command(), null));
+        recordSize(envelope.command().getClass(), new CommandRequest(envelope.command(), null));
         if (disconnectedKinds.contains(envelope.to().kind())) {
             return new Outcome(0, List.of(), List.of(), null);
         }

@@ -20,6 +20,11 @@ import io.selvedge.actors.serialization.JournalJacksonModule;
 import io.selvedge.actors.sharding.AuthoritySharding;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
@@ -28,10 +33,11 @@ import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.PodPool;
 import io.selvedge.model.Intent.ServiceIntent;
+import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Report;
+import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.Stage;
-import io.selvedge.model.Report.Way;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
@@ -75,7 +81,7 @@ class MessageSizeTest {
                     "beijing", new CheapSigner(new RecordPublicKey(Bytes.of(new byte[32]))));
     private static final ActorTestKit KIT =
             ActorTestKit.create(
-                    ConfigFactory.parseString("selvedge.sharding.seal-key = \"5e5e\"")
+                    ConfigFactory.parseString("selvedge.sharding.hmac-key = \"5e5e\"")
                             .withFallback(
                                     ConfigFactory.parseResources(
                                             AuthoritySharding.class, "sharding.conf"))
@@ -121,7 +127,7 @@ class MessageSizeTest {
         return new MessageSizeRecorder(
                 ENTITY_FACTORY,
                 message -> serialization.serialize(message).get().length,
-                KIT.<EntityMessage.Sight>createTestProbe().ref());
+                KIT.<EntityMessage.QueryReply>createTestProbe().ref());
     }
 
     /**
@@ -158,14 +164,15 @@ class MessageSizeTest {
     private static void report(MessageSizeRecorder entities) {
         var node = new Subject("beijing", uid(NODES)).toString();
         var at = Instant.EPOCH;
-        entities.send(new CommandEnvelope(node, new NodeCommand.Open(new Hello(1, 0), at)));
-        var cause = new ReportCause("雨".repeat(240), Collections.nCopies(4, "雨".repeat(240)));
+        entities.send(
+                new CommandEnvelope(node, new NodeCommand.OpenReportEpoch(new Hello(1, 0), at)));
+        var cause = ReportCause.of("雨".repeat(240), Collections.nCopies(4, "雨".repeat(240)));
         var peer = new Subject("beijing", uid(NODES + 1));
         for (int number = 1; number <= 129; number++) {
-            var report = new Report.Tunnel(peer, Stage.MOVED, Way.DIRECT, cause);
+            var report = new Report.Tunnel(peer, Stage.MOVED, PathKind.DIRECT, cause);
             var reported = new TimestampedReport(at, new HybridTimestamp(number, 0), report);
             var batch = new Batch(1, 1, number, List.of(reported));
-            entities.send(new CommandEnvelope(node, new NodeCommand.Take(batch, at)));
+            entities.send(new CommandEnvelope(node, new NodeCommand.AcceptReports(batch, at)));
             entities.disconnect(EntityKind.TUNNEL);
         }
     }
@@ -200,9 +207,21 @@ class MessageSizeTest {
                         new TreeSet<>(List.of(pool.cidr())),
                         new TreeSet<>(List.of(Cidr.parse("10.96.0.0/16"))),
                         new TreeMap<>(),
-                        new TreeSet<>(List.of(pool)));
+                        new TreeSet<>(List.of(pool)),
+                        null,
+                        CloudNetwork.NONE,
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT);
         return new IntentReconciler.DesiredState(
-                new Intent(fabric, nodes, communities, services), keys, routes());
+                new Intent(
+                        fabric,
+                        nodes,
+                        communities,
+                        services,
+                        ClusterSetIntent.NONE,
+                        PolicyIntent.EMPTY),
+                keys,
+                routes());
     }
 
     private static SortedSet<String> union(SortedSet<String> one, SortedSet<String> other) {
@@ -220,7 +239,10 @@ class MessageSizeTest {
                 "cn-north-1a",
                 "cn-north-1",
                 new TreeSet<>(),
-                List.of());
+                List.of(),
+                new TreeSet<>(),
+                CloudToEdgePolicy.PODS_ONLY,
+                0);
     }
 
     private static ServiceIntent service(String name, String node) {
@@ -229,7 +251,12 @@ class MessageSizeTest {
                         Map.of(
                                 node,
                                 new TreeSet<>(
-                                        List.of(new ServiceSpec.Pod(null, "till-0", null, null)))));
+                                        List.of(
+                                                new ServiceSpec.Pod(
+                                                        null,
+                                                        "till-0",
+                                                        null,
+                                                        ServiceSpec.PodAttributes.DEFAULT)))));
         return new ServiceIntent(
                 ServiceSpec.tombstone("shop", name)
                         .withFrontend(

@@ -225,7 +225,12 @@ class PolicyReconcilerTest {
         var directory = intent(1, "a", "undeclared", "web");
         apply(
                 new PolicyIntent(
-                        true, true, directory.policies(), new TreeMap<>(), directory.podsByNode()));
+                        true,
+                        true,
+                        directory.policies(),
+                        new TreeMap<>(),
+                        directory.podsByNode(),
+                        false));
         assertThat(completeIndex().buckets()).hasSize(1);
 
         apply(directory);
@@ -311,7 +316,7 @@ class PolicyReconcilerTest {
             assertThat(completeIndex().buckets()).hasSize(2);
             assertThat(SignedRecords.newest(signed)).containsAll(restarted.publishedPolicies());
             assertThat(stored).doesNotContainAnyElementsOf(restarted.publishedPolicies());
-            assertThat(authority.directory().orElseThrow().named()).isEmpty();
+            assertThat(authority.directory().orElseThrow().resources()).isEmpty();
         }
     }
 
@@ -477,6 +482,6 @@ class PolicyReconcilerTest {
                         List.of(IpAddress.parse("10.244.0.7")));
         var pods = new TreeMap<String, SortedMap<String, PodIdentity>>();
         pods.put(node, new TreeMap<>(Map.of(identity.id(), identity)));
-        return new PolicyIntent(true, false, policies, new TreeMap<>(), pods);
+        return new PolicyIntent(true, false, policies, new TreeMap<>(), pods, false);
     }
 }

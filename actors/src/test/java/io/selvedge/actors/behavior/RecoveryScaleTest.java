@@ -23,11 +23,17 @@ import io.selvedge.actors.sharding.CloudNode;
 import io.selvedge.actors.sharding.CloudNodeLocation;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.PodPool;
+import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Role;
@@ -201,7 +207,10 @@ class RecoveryScaleTest {
                             "",
                             "",
                             new TreeSet<>(),
-                            List.of()));
+                            List.of(),
+                            new TreeSet<>(),
+                            CloudToEdgePolicy.PODS_ONLY,
+                            0));
         }
         var pool = new PodPool(Cidr.parse("10.128.0.0/10"), 26);
         return new Intent(
@@ -210,9 +219,16 @@ class RecoveryScaleTest {
                         new TreeSet<>(Set.of(pool.cidr())),
                         new TreeSet<>(Set.of(Cidr.parse("10.96.0.0/16"))),
                         new TreeMap<>(),
-                        new TreeSet<>(Set.of(pool))),
+                        new TreeSet<>(Set.of(pool)),
+                        null,
+                        CloudNetwork.NONE,
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT),
                 nodes,
-                new TreeMap<>());
+                new TreeMap<>(),
+                new TreeMap<>(),
+                ClusterSetIntent.NONE,
+                PolicyIntent.EMPTY);
     }
 
     private static NodeKeys keys(int node) {

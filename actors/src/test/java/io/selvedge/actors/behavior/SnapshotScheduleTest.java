@@ -30,7 +30,7 @@ class SnapshotScheduleTest {
                         entity.empty(),
                         new FabricEvent.Created("beijing", 1, Cidr.parse("100.64.0.0/16")));
         for (int i = 0; i < nodes; i++) {
-            state = entity.evolve(state, new FabricEvent.NodeAdmitted("n" + i, "uid-" + i, 1));
+            state = entity.evolve(state, new FabricEvent.NodeAdded("n" + i, "uid-" + i, 1));
         }
 
         assertThat(SnapshotSchedule.interval(state)).isEqualTo(interval);
@@ -46,7 +46,7 @@ class SnapshotScheduleTest {
                     new Report.Tunnel(
                             new Subject("beijing", "uid-" + i),
                             Report.Stage.PLANNED,
-                            Report.Way.NONE,
+                            Report.PathKind.NONE,
                             ReportCause.of("planned"));
             var what = new TimestampedReport(Instant.EPOCH, HybridTimestamp.ZERO, report);
             state =

@@ -11,16 +11,17 @@ import io.selvedge.actors.authority.CheapSigner;
 import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.FabricCommand.Allocate;
-import io.selvedge.actors.command.FabricCommand.Intend;
+import io.selvedge.actors.command.FabricCommand.ApplyIntent;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.EntityDecision;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.PodPool;
-import io.selvedge.model.Payload.FabricSettings;
-import io.selvedge.replication.record.DecodedRecord;
 import java.time.Duration;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -37,7 +38,7 @@ class FabricEntityTest {
 
     @Test
     void allocatesOneUniquePodCidrPerFamilyFromPools() {
-        decide(intend(3, "10.244.0.0/23", "fd00:244::/62"));
+        decide(applyIntent(3, "10.244.0.0/23", "fd00:244::/62"));
 
         assertThat(allocationOf(0).podCidrs())
                 .isEqualTo(FabricFixture.cidrs("10.244.0.0/24", "fd00:244::/64"));
@@ -50,34 +51,20 @@ class FabricEntityTest {
 
     @Test
     void rejectsOverlappingPodCidrUntilOwnerIsRemoved() {
-        decide(intend(2));
+        decide(applyIntent(2));
         var requested = FabricFixture.cidrs("10.244.7.0/24");
         decide(allocate(0, claim(0, requested)));
 
         assertThat(rejection(1, claim(1, FabricFixture.cidrs("10.244.0.0/16"))))
                 .contains("overlaps 10.244.7.0/24 of node n0");
 
-        decide(intend(2, 1));
+        decide(applyIntent(2, 1));
         assertThat(allocated(1, claim(1, requested)).podCidrs()).isEqualTo(requested);
     }
 
     @Test
-    void omitsLanKeyFromPublishedSettings() {
-        decide(intend(1));
-
-        assertThat(
-                        entity.currentRecords(state).stream()
-                                .flatMap(record -> record.decode().stream())
-                                .map(DecodedRecord::payload)
-                                .filter(FabricSettings.class::isInstance))
-                .singleElement()
-                .extracting(settings -> ((FabricSettings) settings).lanKey())
-                .isEqualTo(Bytes.EMPTY);
-    }
-
-    @Test
     void rejectsKeyOfAnotherNode() {
-        decide(intend(2));
+        decide(applyIntent(2));
         decide(allocate(0, claim(0)));
         var stolen = new NodeAllocationRequest("n1", 1, true, new TreeSet<>(), keys(0));
 
@@ -86,8 +73,8 @@ class FabricEntityTest {
 
     @Test
     void rejectsIntentBasedOnStaleRevision() {
-        decide(intend(2));
-        var stale = intend(1);
+        decide(applyIntent(2));
+        var stale = applyIntent(1);
 
         var decision = decide(stale);
 
@@ -102,7 +89,7 @@ class FabricEntityTest {
     @Test
     void allocatesTenThousandNodesWithinOneMinute() {
         long start = System.nanoTime();
-        decide(intend(LARGE_NODE_COUNT, "10.0.0.0/8", "fd00:244::/48"));
+        decide(applyIntent(LARGE_NODE_COUNT, "10.0.0.0/8", "fd00:244::/48"));
         for (int node = 0; node < LARGE_NODE_COUNT; node++) {
             decide(allocate(node, claim(node)));
         }
@@ -155,16 +142,17 @@ class FabricEntityTest {
         return new NodeKeys(pair.recordKey(), pair.ikeKey());
     }
 
-    private static Intend intend(int nodes, String... pools) {
-        return intend(0, nodes, 0, pools);
+    private static ApplyIntent applyIntent(int nodes, String... pools) {
+        return applyIntent(0, nodes, 0, pools);
     }
 
     /** Returns a follow-up intent that removes the nodes numbered below {@code from}. */
-    private static Intend intend(int nodes, int from) {
-        return intend(1, nodes, from);
+    private static ApplyIntent applyIntent(int nodes, int from) {
+        return applyIntent(1, nodes, from);
     }
 
-    private static Intend intend(long baseRevision, int nodes, int from, String... pools) {
+    private static ApplyIntent applyIntent(
+            long baseRevision, int nodes, int from, String... pools) {
         var uids = new TreeMap<String, String>();
         for (int node = from; node < nodes; node++) {
             uids.put("n" + node, "uid-" + node);
@@ -178,7 +166,7 @@ class FabricEntityTest {
             var cidr = Cidr.parse(pool);
             podPools.add(new PodPool(cidr, cidr.isV6() ? 64 : 24));
         }
-        return new Intend(
+        return new ApplyIntent(
                 "digest " + uids.keySet(),
                 baseRevision,
                 true,
@@ -187,7 +175,11 @@ class FabricEntityTest {
                         FabricFixture.cidrs("10.0.0.0/8"),
                         FabricFixture.cidrs("192.168.0.0/16"),
                         new TreeMap<>(),
-                        podPools),
+                        podPools,
+                        null,
+                        CloudNetwork.NONE,
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT),
                 uids,
                 removed,
                 new TreeSet<>(),

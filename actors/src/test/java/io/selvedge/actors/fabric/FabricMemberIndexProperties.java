@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.actors.allocation.AllocationTable;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.fabric.FabricState.Founded;
+import io.selvedge.actors.fabric.FabricState.Initialized;
 import io.selvedge.actors.fabric.FabricState.Member;
 import io.selvedge.actors.publication.PublicationState;
 import io.selvedge.model.Cidr;
@@ -17,8 +17,8 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
 class FabricMemberIndexProperties {
-    private static final Founded EMPTY_FABRIC =
-            new Founded(
+    private static final Initialized EMPTY_FABRIC =
+            new Initialized(
                     "beijing",
                     new AllocationTable(Cidr.parse("100.71.0.0/16")),
                     PublicationState.EMPTY.inEpoch(1));
@@ -38,7 +38,7 @@ class FabricMemberIndexProperties {
         }
 
         assertThat(read.members()).isEqualTo(state.members());
-        assertThat(read.named()).isEqualTo(state.named());
+        assertThat(read.resources()).isEqualTo(state.resources());
     }
 
     @Example
@@ -51,7 +51,7 @@ class FabricMemberIndexProperties {
                 .isFalse();
     }
 
-    private static Founded state(int nodes, int services) {
+    private static Initialized state(int nodes, int services) {
         var state = EMPTY_FABRIC;
         for (int node = 0; node < nodes; node++) {
             state = state.with("node" + node, new Member("uid-" + node, node % 3 > 0, 1));

@@ -18,7 +18,7 @@ import java.util.TreeMap;
  * time of each reply. Thread-safe.
  */
 final class FailoverLedger {
-    private static final String FABRIC_PREFIX = PersistenceIds.prefix(EntityKind.CLUSTER);
+    private static final String FABRIC_PREFIX = PersistenceIds.prefix(EntityKind.FABRIC);
 
     /** A continuous stream of requests from the clients on one node to one entity. */
     record RequestStream(String node, String entity) {}

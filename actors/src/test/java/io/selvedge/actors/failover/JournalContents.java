@@ -4,11 +4,11 @@ package io.selvedge.actors.failover;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.serialization.JournalJacksonModule;
-import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.postgres.TestDatabase;
@@ -73,7 +73,7 @@ record JournalContents(
                     published.add(CloudProcessMessage.Published.of(record));
             case FabricEvent.Published(var record) ->
                     published.add(CloudProcessMessage.Published.of(record));
-            case FabricEvent.AddressGiven(var _, var address) -> addresses.add(address);
+            case FabricEvent.AddressAllocated(var _, var address) -> addresses.add(address);
             case NodeEvent.Published(var record) ->
                     published.add(CloudProcessMessage.Published.of(record));
             case FabricEvent _, NodeEvent _, ResourceEvent _, TunnelEvent _ -> {}

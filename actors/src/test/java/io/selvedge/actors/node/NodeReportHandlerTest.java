@@ -7,18 +7,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.actors.authority.CheapSigner;
 import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.command.NodeCommand;
+import io.selvedge.actors.command.ReportOrigin;
 import io.selvedge.actors.command.TunnelCommand;
+import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityDecision;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.node.NodeEvent.EpochOpened;
-import io.selvedge.actors.node.NodeEvent.Missed;
 import io.selvedge.actors.node.NodeEvent.Reported;
+import io.selvedge.actors.node.NodeEvent.ReportsLost;
+import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Gap;
+import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.Stage;
-import io.selvedge.model.Report.Way;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.report.ReportAck;
@@ -51,16 +54,16 @@ class NodeReportHandlerTest {
 
     @BeforeEach
     void open() {
-        decide(new NodeCommand.Open(new Hello(7, 0), RECEIVED));
+        decide(new NodeCommand.OpenReportEpoch(new Hello(7, 0), RECEIVED));
     }
 
     @Test
     void opensOneEpochPerHello() {
-        var hello = new NodeCommand.Open(new Hello(7, 0), RECEIVED);
+        var hello = new NodeCommand.OpenReportEpoch(new Hello(7, 0), RECEIVED);
         assertThat(decide(hello).events()).isEmpty();
         assertThat(entity.receipt(state, hello)).isEqualTo(new ReportAck.EpochOpened(1, 0, true));
         submit(1, 1, STARTED);
-        var next = new NodeCommand.Open(new Hello(8, 1), RECEIVED);
+        var next = new NodeCommand.OpenReportEpoch(new Hello(8, 1), RECEIVED);
         assertThat(decide(next).events()).containsExactly(new EpochOpened(2, 8, RECEIVED));
         assertThat(entity.receipt(state, next)).isEqualTo(new ReportAck.EpochOpened(2, 1, false));
     }
@@ -68,11 +71,11 @@ class NodeReportHandlerTest {
     @Test
     void ignoresDuplicateBatchAndReturnsSameReceipt() {
         var batch = batch(1, 1, STARTED, tunnel(PEER));
-        var command = new NodeCommand.Take(batch, RECEIVED);
+        var command = new NodeCommand.AcceptReports(batch, RECEIVED);
         assertThat(decide(command).events()).hasSize(2);
         var receipt = entity.receipt(state, command);
         assertThat(receipt).isEqualTo(new ReportAck.Journaled(1, 2));
-        var again = new NodeCommand.Take(batch, RECEIVED.plusSeconds(9));
+        var again = new NodeCommand.AcceptReports(batch, RECEIVED.plusSeconds(9));
         assertThat(decide(again).events()).isEmpty();
         assertThat(entity.receipt(state, again)).isEqualTo(receipt);
     }
@@ -81,7 +84,8 @@ class NodeReportHandlerTest {
     void journalsMissedEventForLostReports() {
         assertThat(submit(5, 5, STARTED))
                 .containsExactly(
-                        new Missed(new ReportId(1, 1), 4, AT, new HybridTimestamp(5, 0), RECEIVED),
+                        new ReportsLost(
+                                new ReportId(1, 1), 4, AT, new HybridTimestamp(5, 0), RECEIVED),
                         new Reported(new ReportId(1, 5), reported(5, STARTED), RECEIVED));
     }
 
@@ -89,7 +93,10 @@ class NodeReportHandlerTest {
     void advancesReportNumberPastGap() {
         submit(1, 1, new Gap(Gap.LossCause.NO_ROOM, 3, HybridTimestamp.ZERO));
         assertThat(submit(1, 4, STARTED)).hasSize(1);
-        assertThat(entity.receipt(state, new NodeCommand.Take(batch(1, 4, STARTED), RECEIVED)))
+        assertThat(
+                        entity.receipt(
+                                state,
+                                new NodeCommand.AcceptReports(batch(1, 4, STARTED), RECEIVED)))
                 .isEqualTo(new ReportAck.Journaled(1, 4));
     }
 
@@ -137,8 +144,8 @@ class NodeReportHandlerTest {
                         new Subject("beijing", "a\u0000"),
                         new Subject("beijing", "x".repeat(300)));
         submit(1, 1, impossible.stream().map(NodeReportHandlerTest::tunnel).toArray(Report[]::new));
-        assertThat(state.past().untold()).isEmpty();
-        assertThat(state.past().inbox().lastAccepted(1)).isEqualTo(impossible.size());
+        assertThat(state.retained().unacked()).isEmpty();
+        assertThat(state.retained().inbox().lastAccepted(1)).isEqualTo(impossible.size());
     }
 
     @Test
@@ -156,7 +163,10 @@ class NodeReportHandlerTest {
                         ((TunnelCommand.DeliverReports)
                                         entity.outstanding(state).getFirst().command())
                                 .reports())
-                .extracting(report -> report.stage() + " " + report.account().report())
+                .extracting(report ->
+                        ((TunnelEvent.StageChanged) report).stage()
+                                + " "
+                                + report.origin().report())
                 .containsExactly("REKEYED 1.1", "REMOVED 1.3", "REKEYED 1.5");
     }
 
@@ -171,19 +181,27 @@ class NodeReportHandlerTest {
         assertThat(acknowledgeAll(entity.outstanding(state))).isEqualTo(100);
 
         var first =
-                decide(new NodeCommand.Take(batch(1, 101, EMPTY_INVENTORY), RECEIVED)).outgoing();
+                decide(new NodeCommand.AcceptReports(batch(1, 101, EMPTY_INVENTORY), RECEIVED))
+                        .outgoing();
 
         assertThat(first).hasSize(NodeReportHandler.MAX_CONCURRENT_REMOVALS);
         assertThat(acknowledgeAll(first)).isEqualTo(100);
-        assertThat(state.past().peers()).isEqualTo(ReportedPeers.NONE);
+        assertThat(state.retained().peers()).isEqualTo(ReportedPeers.NONE);
     }
 
     @Test
-    void journalsInventoryInFormatOfPreviousRelease() {
-        var event = (Reported) submit(1, 1, EMPTY_INVENTORY).getFirst();
-
-        assertThat(event.what().report()).isInstanceOf(Report.Unknown.class);
-        assertThat(event.decodedReport()).isEqualTo(EMPTY_INVENTORY);
+    void forwardsOnlyTheHealthOfTunnels() {
+        var down = new HealthChange(HealthChange.Level.DOWN, 3_000, "no reply");
+        submit(1, 1, new Report.Health(null, down), new Report.Health(PEER, down));
+        var origin =
+                new ReportOrigin(NODE, new ReportId(1, 2), AT, new HybridTimestamp(2, 0), RECEIVED);
+        assertThat(entity.outstanding(state))
+                .extracting(CommandEnvelope::command)
+                .containsExactly(
+                        new TunnelCommand.DeliverReports(
+                                PEER, List.of(new TunnelEvent.HealthChanged(down, origin))));
+        assertThat(acknowledgeAll(entity.outstanding(state))).isEqualTo(1);
+        assertThat(entity.outstanding(state)).isEmpty();
     }
 
     /**
@@ -199,14 +217,15 @@ class NodeReportHandlerTest {
                             decide(
                                             new NodeCommand.AckTunnelReports(
                                                     command.peer(),
-                                                    command.reports().getLast().account().report()))
+                                                    command.reports().getLast().origin().report()))
                                     .outgoing());
         }
         return count;
     }
 
     private List<NodeEvent> submit(long base, long first, Report... reports) {
-        return decide(new NodeCommand.Take(batch(base, first, reports), RECEIVED)).events();
+        return decide(new NodeCommand.AcceptReports(batch(base, first, reports), RECEIVED))
+                .events();
     }
 
     private EntityDecision<NodeEvent> decide(NodeCommand command) {
@@ -228,6 +247,6 @@ class NodeReportHandlerTest {
     }
 
     private static Report tunnel(Subject peer) {
-        return new Report.Tunnel(peer, Stage.REKEYED, Way.DIRECT, ReportCause.of("new keys"));
+        return new Report.Tunnel(peer, Stage.REKEYED, PathKind.DIRECT, ReportCause.of("new keys"));
     }
 }

@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -46,7 +47,8 @@ abstract class BackupContract {
                     FabricFixture.keys(97, 0).recordKey(),
                     FabricFixture.keys(99, 0).recordKey(),
                     Instant.parse("2026-11-23T01:02:03Z"),
-                    null);
+                    null,
+                    new TreeMap<>());
     private static @Nullable ActorSystem system;
 
     @TempDir Path directory;
@@ -80,7 +82,8 @@ abstract class BackupContract {
                 .isEqualTo(new String(backup, StandardCharsets.UTF_8));
         assertThat(new String(backup, StandardCharsets.UTF_8))
                 .as("the backup is human-readable")
-                .contains("\"says\":{\"event\":\"address-given\",\"uid\":\"uid-1\"");
+                .contains(
+                        "\"payload\":{\"type\":\"FabricEvent.AddressAllocated\",\"uid\":\"uid-1\"");
     }
 
     @Test
@@ -175,7 +178,7 @@ abstract class BackupContract {
                         .map(row -> events.journaled((BackupRow.Event) row))
                         .toList();
         assertThat(read.subList(0, read.size() - 1)).isEqualTo(scenario.backup());
-        assertThat(read.getLast().event()).isEqualTo(new FabricEvent.EpochBegun(2));
+        assertThat(read.getLast().event()).isEqualTo(new FabricEvent.EpochStarted(2));
         scenario.restoreAndVerify(read);
     }
 

@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
-import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,7 +30,7 @@ class H2JournalTest extends JournalContract {
                 var connection = journal.reads().getConnection();
                 var statement = connection.createStatement();
                 var rows =
-                        statement.executeQuery("SELECT node FROM authority_seat ORDER BY node")) {
+                        statement.executeQuery("SELECT node FROM authority_node ORDER BY node")) {
             rows.next();
             assertThat(rows.getString(1)).isEqualTo("c1");
             assertThat(rows.next()).as("the killed process had registered itself").isTrue();
@@ -149,20 +148,12 @@ class H2JournalTest extends JournalContract {
 
     /** A projection would skip an event whose ordering number is not higher than its offset. */
     @Test
-    void ordersNewEventsLastAfterAnUpgradeAndACrash(@TempDir Path directory) throws Exception {
+    void ordersNewEventsLastAfterACrash(@TempDir Path directory) throws Exception {
         var source = JournalDataSource.of(settings(directory));
-        var previousRelease =
-                Flyway.configure()
-                        .dataSource(source.url(), source.user(), source.password())
-                        .locations(source.dialect().migrations)
-                        .table("schema_history")
-                        .target("3");
-        previousRelease.load().migrate();
+        JournalSchema.migrate(source);
         long last = 0;
         for (int run = 0; run < 3; run++) {
-            if (run > 0) {
-                JournalSchema.migrate(source);
-            }
+
             try (var connection = source.connect()) {
                 for (int event = 0; event < 40; event++) {
                     Sql.update(

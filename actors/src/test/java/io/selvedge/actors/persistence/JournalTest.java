@@ -6,17 +6,24 @@ import static io.selvedge.actors.persistence.TestJournals.singleNode;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.selvedge.actors.backup.BackupHeader;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.postgres.PostgresExtension;
 import io.selvedge.postgres.TestDatabase;
 import io.selvedge.testkit.SharesFixture;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.time.Instant;
+import java.util.List;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -156,7 +163,35 @@ class JournalTest {
                 """);
         Journal.open(server(database), singleNode("c1")).close();
         execute(database, "UPDATE schema_history SET checksum = 8 WHERE version = '1'");
-        assertRejected(server(database), singleNode("c1"), "does not match this release");
+        assertRejected(
+                server(database), singleNode("c1"), "has a schema that this build cannot use");
+    }
+
+    @Test
+    void refusesToOpenOrExportJournalWithAnotherSchema() throws Exception {
+        var scripts = Files.createDirectory(directory.resolve("scripts"));
+        Files.writeString(scripts.resolve("V1__journal.sql"), "CREATE TABLE event_journal (x INT)");
+        Files.writeString(scripts.resolve("V2__audit.sql"), "CREATE TABLE history (x INT)");
+        var key = RecordPublicKey.ofHex("11".repeat(32));
+        var header = new BackupHeader("fabric-1", key, key, Instant.EPOCH, null, new TreeMap<>());
+        for (var settings : List.of(TestJournals.file(directory), server(POSTGRES.newDatabase()))) {
+            var source = JournalDataSource.of(settings);
+            Flyway.configure()
+                    .dataSource(source.url(), source.user(), source.password())
+                    .locations("filesystem:" + scripts)
+                    .table("schema_history")
+                    .load()
+                    .migrate();
+            var message =
+                    settings
+                            + " has a schema that this build cannot use: run the build that created it, or create the fabric again with an empty database";
+
+            assertRejected(settings, singleNode("c1"), message);
+            assertThatThrownBy(() ->
+                            JournalBackups.export(
+                                    settings, header, OutputStream.nullOutputStream()))
+                    .hasMessageContaining(message);
+        }
     }
 
     private JournalSettings server(TestDatabase database) throws IOException {

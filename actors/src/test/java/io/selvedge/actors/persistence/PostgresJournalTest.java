@@ -72,7 +72,7 @@ class PostgresJournalTest extends JournalContract {
                 var first = threads.submit(one.membership()::claimForming);
                 var second = threads.submit(two.membership()::claimForming);
                 assertThat(first.get()).isNotEqualTo(second.get());
-                reset.execute("UPDATE authority_seat SET last_member = NULL");
+                reset.execute("UPDATE authority_node SET last_member = NULL");
             }
         }
     }

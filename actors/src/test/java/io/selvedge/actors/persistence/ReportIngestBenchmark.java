@@ -9,8 +9,8 @@ import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
+import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.Stage;
-import io.selvedge.model.Report.Way;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
@@ -70,12 +70,19 @@ final class ReportIngestBenchmark {
         var done = new ArrayList<CompletableFuture<Void>>();
         for (int n = 0; n < NODES; n++) {
             var node = new Subject("beijing", prefix + n);
-            var last = send(entities, node, new NodeCommand.Open(new Hello(1, 0), Instant.now()));
+            var last =
+                    send(
+                            entities,
+                            node,
+                            new NodeCommand.OpenReportEpoch(new Hello(1, 0), Instant.now()));
             for (int b = 0; b < BATCHES; b++) {
                 var batch = batch(node, 1 + b * BATCH_SIZE, tunnelEvery);
                 last =
                         last.thenCompose(_ ->
-                                send(entities, node, new NodeCommand.Take(batch, Instant.now())));
+                                send(
+                                        entities,
+                                        node,
+                                        new NodeCommand.AcceptReports(batch, Instant.now())));
             }
             done.add(
                     last.thenAccept(
@@ -116,7 +123,7 @@ final class ReportIngestBenchmark {
                             Instant.now(),
                             new HybridTimestamp(first + i, 0),
                             i % tunnelEvery == 1
-                                    ? new Report.Tunnel(peer, Stage.RELAYED, Way.RELAY, cause)
+                                    ? new Report.Tunnel(peer, Stage.RELAYED, PathKind.RELAY, cause)
                                     : new Report.PlanChanged(3, 1, cause)));
         }
         return new Batch(1, 1, first, reports);

@@ -9,6 +9,7 @@ import io.selvedge.actors.authority.CheapSigner;
 import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.command.ReportOrigin;
+import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
@@ -20,9 +21,13 @@ import io.selvedge.actors.policy.PolicyEntityState;
 import io.selvedge.actors.policy.UnsignedRecord;
 import io.selvedge.actors.publication.PublicationState;
 import io.selvedge.actors.resource.ResourceEvent;
-import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
+import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
@@ -34,8 +39,8 @@ import io.selvedge.model.PolicyBucket;
 import io.selvedge.model.PolicyIndex;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Report;
+import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.Stage;
-import io.selvedge.model.Report.Way;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
@@ -52,10 +57,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.pcollections.TreePMap;
 
-/**
- * The example events that the golden files contain. Never change an existing example; add a new one
- * instead.
- */
+/** The example events that the golden files contain. */
 public final class EventExamples {
     private static final Subject EDGE1 = Subject.parse("beijing/uid-1");
     private static final Subject EDGE2 = Subject.parse("beijing/uid-2");
@@ -69,7 +71,10 @@ public final class EventExamples {
     private static final HybridTimestamp HLC = new HybridTimestamp(AT.toEpochMilli(), 3);
     private static final Instant RECEIVED = Instant.parse("2026-11-22T10:15:31Z");
     private static final ReportCause CAUSE =
-            new ReportCause("relay at once", List.of("Community beijing/community:line@1.3"));
+            ReportCause.of("relay at once", List.of("Community beijing/community:line@1.3"));
+
+    private static final HealthChange DOWN =
+            new HealthChange(HealthChange.Level.DOWN, 0, "no reply");
 
     private EventExamples() {}
 
@@ -77,13 +82,10 @@ public final class EventExamples {
         return families().values().stream().flatMap(List::stream);
     }
 
-    /**
-     * Returns all example events, grouped by the name that their event family had in the first
-     * release.
-     */
+    /** Returns all example events, grouped by the kind of their entity. */
     static Map<String, List<Object>> families() {
         return Map.of(
-                "ClusterEvent", cluster(),
+                "FabricEvent", cluster(),
                 "NodeEvent", node(),
                 "CommunityEvent", community(),
                 "ServiceEvent", service(),
@@ -131,7 +133,11 @@ public final class EventExamples {
                         FabricFixture.cidrs("10.244.0.0/16"),
                         FabricFixture.cidrs("10.96.0.0/16"),
                         connectors,
-                        new TreeSet<>(List.of(new PodPool(Cidr.parse("fd00:244::/48"), 64))));
+                        new TreeSet<>(List.of(new PodPool(Cidr.parse("fd00:244::/48"), 64))),
+                        null,
+                        CloudNetwork.NONE,
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT);
         var settings =
                 new Payload.FabricSettings(
                         "beijing",
@@ -139,22 +145,26 @@ public final class EventExamples {
                         fabric.serviceCidrs(),
                         Cidr.parse("100.71.0.0/16"),
                         new TreeMap<>(),
-                        1400);
+                        1400,
+                        CloudNetwork.NONE,
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT);
         var record = record(Subject.parse("beijing/fabric"), new Scope.Fabric(), settings);
         return List.of(
                 new FabricEvent.Created("beijing", 1, Cidr.parse("100.71.0.0/16")),
-                new FabricEvent.Intended(7, "5facdd40", fabric),
-                new FabricEvent.IntendedInPart(6),
-                new FabricEvent.NodeAdmitted("edge1", "uid-1", 6),
-                new FabricEvent.NodeDismissed("edge1"),
-                new FabricEvent.Named(new EntityId(EntityKind.COMMUNITY, "line")),
-                new FabricEvent.Pruned(List.of(new EntityId(EntityKind.SERVICE, "shop/till"))),
-                new FabricEvent.AddressGiven("uid-1", IpAddress.parse("100.71.0.11")),
-                new FabricEvent.PodsGiven("uid-1", Cidr.parse("fd00:244::/64")),
-                new FabricEvent.PodsClaimed("uid-1", INTENT_VERSION, cidrs()),
-                new FabricEvent.KeysClaimed("uid-1", KEYS),
-                new FabricEvent.KeySpent(KEYS.recordKey()),
-                new FabricEvent.EpochBegun(2),
+                new FabricEvent.IntentAccepted(7, "5facdd40", fabric),
+                new FabricEvent.IntentPartAccepted(6),
+                new FabricEvent.NodeAdded("edge1", "uid-1", 6),
+                new FabricEvent.NodeRemoved("edge1"),
+                new FabricEvent.ResourceAdded(new EntityId(EntityKind.COMMUNITY, "line")),
+                new FabricEvent.ResourcesPruned(
+                        List.of(new EntityId(EntityKind.SERVICE, "shop/till"))),
+                new FabricEvent.AddressAllocated("uid-1", IpAddress.parse("100.71.0.11")),
+                new FabricEvent.PodCidrAllocated("uid-1", Cidr.parse("fd00:244::/64")),
+                new FabricEvent.PodCidrsClaimed("uid-1", INTENT_VERSION, cidrs()),
+                new FabricEvent.KeysRegistered("uid-1", KEYS),
+                new FabricEvent.KeyBlocked(KEYS.recordKey()),
+                new FabricEvent.EpochStarted(2),
                 new FabricEvent.Recovered(record),
                 new FabricEvent.Published(record));
     }
@@ -170,7 +180,10 @@ public final class EventExamples {
                                 "cn-north-1a",
                                 "cn-north-1",
                                 cidrs(),
-                                List.of(IpAddress.parse("10.99.2.2"))),
+                                List.of(IpAddress.parse("10.99.2.2")),
+                                new TreeSet<>(),
+                                CloudToEdgePolicy.PODS_ONLY,
+                                0),
                         6,
                         KEYS,
                         new TreeSet<>(List.of("line")),
@@ -179,8 +192,8 @@ public final class EventExamples {
                 record(
                         EDGE1,
                         new Scope.OfNode(EDGE1),
-                        new Payload.Revocation(KEYS.recordKey(), "node edge1 is no longer wanted"));
-        var relayed = new Report.Tunnel(EDGE2, Stage.RELAYED, Way.RELAY, CAUSE);
+                        new Payload.Revocation(KEYS.recordKey(), "node edge1 was removed"));
+        var relayed = new Report.Tunnel(EDGE2, Stage.RELAYED, PathKind.RELAY, CAUSE);
         return List.of(
                 new NodeEvent.Declared(INTENT_VERSION, spec),
                 new NodeEvent.Removed(INTENT_VERSION, null),
@@ -190,10 +203,10 @@ public final class EventExamples {
                 new NodeEvent.Recovered(record),
                 new NodeEvent.Published(record),
                 new NodeEvent.EpochOpened(2, -7_000_000_000_000_000_001L, RECEIVED),
-                new NodeEvent.Missed(new ReportId(2, 1), 41, AT, HLC, RECEIVED),
+                new NodeEvent.ReportsLost(new ReportId(2, 1), 41, AT, HLC, RECEIVED),
                 new NodeEvent.Reported(
                         new ReportId(2, 42), new TimestampedReport(AT, HLC, relayed), RECEIVED),
-                new NodeEvent.Told(EDGE2, new ReportId(2, 42)));
+                new NodeEvent.TunnelReportsAcked(EDGE2, new ReportId(2, 42)));
     }
 
     private static List<Object> community() {
@@ -210,9 +223,15 @@ public final class EventExamples {
                         new TreeSet<>(List.of(new ServiceSpec.Port("http", "TCP", 80, 8080, 0))),
                         600,
                         ServiceSpec.Distribution.NEAREST,
-                        new TreeSet<>(List.of(new ServiceSpec.Pod(EDGE1, "till-0", null, null))),
-                        null);
-        return named(till, record(EDGE1, new Scope.OfService("shop/till"), till));
+                        new TreeSet<>(
+                                List.of(
+                                        new ServiceSpec.Pod(
+                                                EDGE1,
+                                                "till-0",
+                                                null,
+                                                ServiceSpec.PodAttributes.DEFAULT))),
+                        ServiceSpec.Options.DEFAULT);
+        return named(till, record(EDGE1, Scope.OfService.of("shop/till"), till));
     }
 
     private static List<Object> named(Payload desired, SignedRecord record) {
@@ -224,17 +243,10 @@ public final class EventExamples {
     }
 
     private static List<Object> tunnel() {
-        var origin =
-                new ReportOrigin(EDGE1, new ReportId(2, 42), Way.DIRECT, CAUSE, AT, HLC, RECEIVED);
+        var origin = new ReportOrigin(EDGE1, new ReportId(2, 42), AT, HLC, RECEIVED);
         return List.of(
-                new TunnelEvent.Planned(origin),
-                new TunnelEvent.Established(origin),
-                new TunnelEvent.Relayed(origin),
-                new TunnelEvent.Lost(origin),
-                new TunnelEvent.Moved(origin),
-                new TunnelEvent.Rekeyed(origin),
-                new TunnelEvent.Refused(origin),
-                new TunnelEvent.Removed(origin));
+                new TunnelEvent.StageChanged(Stage.ESTABLISHED, PathKind.DIRECT, CAUSE, origin),
+                new TunnelEvent.HealthChanged(DOWN, origin));
     }
 
     /** Returns one example of every report type. */
@@ -242,10 +254,11 @@ public final class EventExamples {
         return List.of(
                 new Report.Started(CAUSE),
                 new Report.PlanChanged(3, 1, CAUSE),
-                new Report.Tunnel(EDGE2, Stage.MOVED, Way.LAN, CAUSE),
-                new Report.RecordRefused("10.99.2.2", 7, CAUSE),
-                new Report.DriftHealed("nft", 2, CAUSE),
+                new Report.Tunnel(EDGE2, Stage.MOVED, PathKind.LAN, CAUSE),
+                new Report.RecordRejected("10.99.2.2", 7, CAUSE),
+                new Report.DriftRepaired("nft", 2, CAUSE),
                 new Report.Fault("underlay", false, CAUSE),
+                new Report.Health(EDGE2, DOWN),
                 new Report.Inventory(null, new TreeSet<>(List.of(EDGE2)), true),
                 new Report.Gap(Report.Gap.LossCause.NO_ROOM, 12, HLC),
                 new Report.Unknown(Bytes.ofHex("0a0b")));

@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.command.ReportOrigin;
 import io.selvedge.actors.command.TunnelCommand;
-import io.selvedge.actors.command.TunnelReport;
+import io.selvedge.actors.command.TunnelEvent;
+import io.selvedge.actors.command.TunnelEvent.StageChanged;
 import io.selvedge.actors.entity.ReportId;
+import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.Stage;
-import io.selvedge.model.Report.Way;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import java.time.Instant;
@@ -27,14 +29,27 @@ class TunnelEntityTest {
     private TunnelState state = entity.empty();
     private long reports;
     private HybridTimestamp clock = new HybridTimestamp(500, 0);
-    private String rule = "a rule";
+    private ReportCause cause = ReportCause.of("a rule");
+
+    @Test
+    void healthKeepsTheReportedStage() {
+        submit(ONE, Stage.ESTABLISHED);
+        var down =
+                new TunnelEvent.HealthChanged(
+                        new HealthChange(HealthChange.Level.DOWN, 3_000, "no reply"),
+                        report(ONE, Stage.LOST).origin());
+        var command = new TunnelCommand.DeliverReports(OTHER, List.of(down, down));
+        assertThat(entity.decide(state, command).events()).containsExactly(down);
+        assertThat(entity.evolve(state, down).ends().values())
+                .containsExactly(new TunnelState.ReportedStage(Stage.ESTABLISHED, down.origin()));
+    }
 
     @Test
     void ignoresRemovalOfUnreportedTunnel() {
         assertThat(submit(ONE, Stage.REMOVED)).isEmpty();
         assertThat(submit(ONE, Stage.PLANNED, Stage.REMOVED, Stage.REMOVED))
-                .extracting(Object::getClass)
-                .containsExactly(TunnelEvent.Planned.class, TunnelEvent.Removed.class);
+                .extracting(StageChanged::stage)
+                .containsExactly(Stage.PLANNED, Stage.REMOVED);
         assertThat(submit(OTHER, Stage.REMOVED))
                 .as("the other end never reported the tunnel")
                 .isEmpty();
@@ -48,45 +63,45 @@ class TunnelEntityTest {
 
     @Test
     void journalsLossWhenEstablishedTunnelIsFoundDown() {
-        rule = ReportCause.found("no healthy path");
+        cause = ReportCause.of("no healthy path").asPreexisting();
 
         assertThat(submit(ONE, Stage.PLANNED, Stage.PLANNED))
-                .hasOnlyElementsOfType(TunnelEvent.Planned.class);
+                .extracting(StageChanged::stage)
+                .containsOnly(Stage.PLANNED);
         submit(ONE, Stage.ESTABLISHED);
         assertThat(submit(ONE, Stage.PLANNED, Stage.PLANNED))
                 .hasSize(2)
-                .hasOnlyElementsOfType(TunnelEvent.Lost.class);
+                .extracting(StageChanged::stage)
+                .containsOnly(Stage.LOST);
     }
 
     @Test
     void usesReceiveTimeWhenReportPredatesPreviousReport() {
-        assertThat(submit(ONE, Stage.ESTABLISHED).getFirst().account().hlc()).isEqualTo(clock);
+        assertThat(submit(ONE, Stage.ESTABLISHED).getFirst().origin().hlc()).isEqualTo(clock);
         clock = HybridTimestamp.ZERO;
 
-        assertThat(submit(ONE, Stage.REMOVED).getFirst().account().hlc())
+        assertThat(submit(ONE, Stage.REMOVED).getFirst().origin().hlc())
                 .isEqualTo(new HybridTimestamp(900, 0));
     }
 
-    private List<TunnelEvent> submit(Subject reporter, Stage... stages) {
+    private List<StageChanged> submit(Subject reporter, Stage... stages) {
         var tunnelReports = Stream.of(stages).map(stage -> report(reporter, stage)).toList();
         var peer = reporter.equals(ONE) ? OTHER : ONE;
         var events =
                 entity.decide(state, new TunnelCommand.DeliverReports(peer, tunnelReports))
                         .events();
         events.forEach(event -> state = entity.evolve(state, event));
-        return events;
+        return events.stream().map(StageChanged.class::cast).toList();
     }
 
-    private TunnelReport report(Subject reporter, Stage stage) {
+    private TunnelEvent report(Subject reporter, Stage stage) {
         var origin =
                 new ReportOrigin(
                         reporter,
                         new ReportId(1, ++reports),
-                        Way.NONE,
-                        ReportCause.of(rule),
                         Instant.EPOCH,
                         clock,
                         Instant.ofEpochMilli(900));
-        return new TunnelReport(stage, origin);
+        return new StageChanged(stage, PathKind.NONE, cause, origin);
     }
 }

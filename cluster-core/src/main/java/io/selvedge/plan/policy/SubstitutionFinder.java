@@ -118,7 +118,7 @@ public final class SubstitutionFinder {
         var address = pod.address();
         return pod.node() != null
                 && address != null
-                && !pod.traits().has(ServiceSpec.EndpointFlag.LAN_DEVICE)
+                && !pod.attributes().has(ServiceSpec.EndpointFlag.LAN_DEVICE)
                 && clusterCidrs.stream().noneMatch(cidr -> cidr.contains(address));
     }
 

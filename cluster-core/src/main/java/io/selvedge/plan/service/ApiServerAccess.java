@@ -67,7 +67,7 @@ record ApiServerAccess(
 
     private static List<EndpointCandidate> relays(
             IpAddress clusterIp, ServiceSpec.Port port, EndpointLocality locality) {
-        var traits =
+        var attributes =
                 ServiceSpec.PodAttributes.DEFAULT.withTargets(
                         new TreeMap<>(Map.of(port.name(), CloudNetwork.API_RELAY_PORT)));
         var relays = new ArrayList<EndpointCandidate>();
@@ -81,7 +81,7 @@ record ApiServerAccess(
                     && locality.route(connector, gateway).reach() == Reachability.TUNNEL) {
                 relays.add(
                         new EndpointCandidate(
-                                new ServiceSpec.Pod(connector, "", gateway, traits),
+                                new ServiceSpec.Pod(connector, "", gateway, attributes),
                                 gateway,
                                 null,
                                 false));

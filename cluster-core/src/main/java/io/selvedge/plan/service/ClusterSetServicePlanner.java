@@ -40,8 +40,8 @@ public final class ClusterSetServicePlanner {
         var candidates = new ArrayList<EndpointCandidate>();
         for (var exporter : service.exporters()) {
             for (var each : endpointsOf(exporter, ports)) {
-                var traits = each.pod().traits().withHints(List.of(), List.of());
-                candidates.add(each.exportedBy(exporter, each.pod().withTraits(traits)));
+                var attributes = each.pod().attributes().withHints(List.of(), List.of());
+                candidates.add(each.exportedBy(exporter, each.pod().withAttributes(attributes)));
             }
         }
         List<TopologyLevel> nearness =

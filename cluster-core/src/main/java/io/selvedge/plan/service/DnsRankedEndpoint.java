@@ -47,8 +47,8 @@ public record DnsRankedEndpoint(
             EndpointLocality locality) {
         var pod = candidate.pod();
         var steps =
-                !spec.options().nearness().isEmpty()
-                        ? spec.options().nearness()
+                !spec.options().topologyLevels().isEmpty()
+                        ? spec.options().topologyLevels()
                         : nearest ? List.of(TopologyLevel.values()) : List.<TopologyLevel>of();
         return new DnsRankedEndpoint(
                 candidate,
@@ -56,7 +56,8 @@ public record DnsRankedEndpoint(
                 steps.stream()
                         .filter(step ->
                                 !candidate.isRemote()
-                                        && locality.shares(step, pod.node(), pod.traits().zone()))
+                                        && locality.shares(
+                                                step, pod.node(), pod.attributes().zone()))
                         .findFirst()
                         .orElse(TopologyLevel.ALL),
                 false);
@@ -78,11 +79,11 @@ public record DnsRankedEndpoint(
 
     private static Verdict verdict(
             EndpointCandidate candidate, ServiceSpec spec, EndpointLocality locality) {
-        var condition = candidate.pod().traits().condition();
+        var condition = candidate.pod().attributes().condition();
         if (candidate.isGone()) {
             return Verdict.STALE;
         }
-        if (condition != Condition.READY && !spec.options().unreadyServe()) {
+        if (condition != Condition.READY && !spec.options().publishNotReady()) {
             return condition == Condition.DRAINING ? Verdict.DRAINING : Verdict.UNREADY;
         }
         var route = locality.route(candidate);

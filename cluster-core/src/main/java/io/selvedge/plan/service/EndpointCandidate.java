@@ -10,6 +10,7 @@ import io.selvedge.model.ServiceSpec.EndpointFlag;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.service.GlobalService;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -119,20 +120,20 @@ public record EndpointCandidate(
      */
     private static EndpointCandidate listed(
             ServiceSpec.Pod pod, IpAddress address, EndpointLocality locality) {
-        var traits = pod.traits();
-        if (!traits.unreadyByOutage() || !locality.mayBeRunning(pod.node(), address)) {
+        var attributes = pod.attributes();
+        if (!attributes.unreadyByOutage() || !locality.mayBeRunning(pod.node(), address)) {
             return new EndpointCandidate(pod, address, null, false);
         }
         return new EndpointCandidate(
-                pod.withTraits(traits.withCondition(servingCondition(traits))),
+                pod.withAttributes(attributes.withCondition(servingCondition(attributes))),
                 address,
                 null,
-                traits.has(EndpointFlag.NODE_RETURNED) || !locality.isProbed(pod.node()));
+                attributes.has(EndpointFlag.NODE_RETURNED) || !locality.isProbed(pod.node()));
     }
 
     /** Returns the condition of a pod that serves. A node cannot undo the deletion of a pod. */
-    private static Condition servingCondition(ServiceSpec.PodAttributes traits) {
-        return traits.terminating() ? Condition.DRAINING : Condition.READY;
+    private static Condition servingCondition(ServiceSpec.PodAttributes attributes) {
+        return attributes.terminating() ? Condition.DRAINING : Condition.READY;
     }
 
     private static EndpointCandidate corrected(
@@ -140,19 +141,20 @@ public record EndpointCandidate(
         var address = Objects.requireNonNullElse(pod.address(), entry.address());
         var listed =
                 listed(
-                        new ServiceSpec.Pod(pod.node(), pod.name(), address, pod.more()),
+                        new ServiceSpec.Pod(pod.node(), pod.name(), address, pod.attributes()),
                         address,
                         locality);
-        var traits = listed.pod().traits();
+        var attributes = listed.pod().attributes();
         var condition =
                 switch (entry.claim()) {
-                    case RUNNING -> traits.condition();
-                    case READY -> servingCondition(traits);
+                    case RUNNING -> attributes.condition();
+                    case READY -> servingCondition(attributes);
                     case UNREADY, GONE -> Condition.UNREADY;
                 };
-        boolean differs = condition != traits.condition() || entry.claim() == LocalPods.Claim.GONE;
+        boolean differs =
+                condition != attributes.condition() || entry.claim() == LocalPods.Claim.GONE;
         return new EndpointCandidate(
-                listed.pod().withTraits(traits.withCondition(condition)),
+                listed.pod().withAttributes(attributes.withCondition(condition)),
                 address,
                 differs ? entry : null,
                 listed.lastResort() && entry.claim() == LocalPods.Claim.RUNNING);
@@ -187,22 +189,25 @@ public record EndpointCandidate(
                 spec.pods().stream()
                         .filter(pod -> pod.name().equals(entry.pod()))
                         .findFirst()
-                        .map(ServiceSpec.Pod::traits)
+                        .map(ServiceSpec.Pod::attributes)
                         .orElse(ServiceSpec.PodAttributes.DEFAULT);
-        boolean forNodes = spec.pods().stream().anyMatch(pod -> !pod.traits().forNodes().isEmpty());
+        boolean forNodes =
+                spec.pods().stream().anyMatch(pod -> !pod.attributes().forNodes().isEmpty());
         boolean forZones =
                 !grant.zone().isEmpty()
-                        && spec.pods().stream().anyMatch(pod -> !pod.traits().forZones().isEmpty());
-        var traits =
+                        && spec.pods().stream()
+                                .anyMatch(pod -> !pod.attributes().forZones().isEmpty());
+        var attributes =
                 new ServiceSpec.PodAttributes(
                         entry.listed() ? servingCondition(template) : Condition.READY,
                         grant.zone(),
                         template.hostname(),
                         forNodes ? List.of(grant.name()) : List.of(),
                         forZones ? List.of(grant.zone()) : List.of(),
-                        template.targets());
+                        template.targets(),
+                        Collections.emptySortedSet());
         return new EndpointCandidate(
-                new ServiceSpec.Pod(node, entry.pod(), entry.address(), traits),
+                new ServiceSpec.Pod(node, entry.pod(), entry.address(), attributes),
                 entry.address(),
                 entry,
                 false);

@@ -253,7 +253,7 @@ public final class EndpointLocality {
         if (exporter != null && exporter.isRemote()) {
             return remote.route(exporter.cluster(), address);
         }
-        if (!endpoint.pod().traits().has(EndpointFlag.LAN_DEVICE) || node == null) {
+        if (!endpoint.pod().attributes().has(EndpointFlag.LAN_DEVICE) || node == null) {
             return route(node, address);
         }
         var direct = route(self().equals(node) ? node : null, address);
@@ -301,7 +301,7 @@ public final class EndpointLocality {
             return address;
         }
         return grant == null
-                        || endpoint.pod().traits().has(EndpointFlag.LAN_DEVICE)
+                        || endpoint.pod().attributes().has(EndpointFlag.LAN_DEVICE)
                         || isOverlayAddress(address)
                         || !address.isRoutable()
                         || settings.payload().cloud().usesForeignCni(grant)

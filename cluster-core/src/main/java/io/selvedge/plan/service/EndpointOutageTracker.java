@@ -127,7 +127,7 @@ public final class EndpointOutageTracker {
 
     /** Returns whether the pod is not ready. Kubernetes never marks other kinds of endpoint. */
     private static boolean isUnreadyPod(Pod pod) {
-        return pod.traits().condition() == Condition.UNREADY && !pod.name().isEmpty();
+        return pod.attributes().condition() == Condition.UNREADY && !pod.name().isEmpty();
     }
 
     private static boolean isV6(Pod pod) {
@@ -180,16 +180,18 @@ public final class EndpointOutageTracker {
                                     : new State(cause(endpoint, podId, pod), millis),
                             unknownNodes.contains(node));
             states.put(endpoint, state);
-            var traits = pod.traits();
+            var attributes = pod.attributes();
             return switch (state.cause()) {
                 case UNDECIDED ->
-                        !traits.terminating() && isBefore(state.since() + WATCH_SKEW_MILLIS)
-                                ? pod.withTraits(traits.withCondition(Condition.READY))
+                        !attributes.terminating() && isBefore(state.since() + WATCH_SKEW_MILLIS)
+                                ? pod.withAttributes(attributes.withCondition(Condition.READY))
                                 : pod;
-                case NODE_UNKNOWN -> pod.withTraits(traits.withFlag(EndpointFlag.NODE_UNKNOWN));
+                case NODE_UNKNOWN ->
+                        pod.withAttributes(attributes.withFlag(EndpointFlag.NODE_UNKNOWN));
                 case NODE_RETURNED ->
-                        !traits.terminating() && isBefore(state.since() + KUBELET_SYNC_MILLIS)
-                                ? pod.withTraits(traits.withFlag(EndpointFlag.NODE_RETURNED))
+                        !attributes.terminating() && isBefore(state.since() + KUBELET_SYNC_MILLIS)
+                                ? pod.withAttributes(
+                                        attributes.withFlag(EndpointFlag.NODE_RETURNED))
                                 : pod;
                 case POD_FAILED -> {
                     failed.add(podId);
@@ -223,10 +225,10 @@ public final class EndpointOutageTracker {
                         ? Cause.NODE_UNKNOWN
                         : Cause.POD_FAILED;
             }
-            if (last.traits().condition() != Condition.UNREADY) {
+            if (last.attributes().condition() != Condition.UNREADY) {
                 return Cause.UNDECIDED;
             }
-            return last.traits().unreadyByOutage() ? Cause.NODE_UNKNOWN : Cause.POD_FAILED;
+            return last.attributes().unreadyByOutage() ? Cause.NODE_UNKNOWN : Cause.POD_FAILED;
         }
 
         /**

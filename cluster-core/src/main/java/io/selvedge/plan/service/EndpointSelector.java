@@ -89,8 +89,8 @@ public final class EndpointSelector {
             IpAddress to,
             PeerLink link,
             Verdict verdict) {
-        private ServiceSpec.PodAttributes traits() {
-            return candidate.pod().traits();
+        private ServiceSpec.PodAttributes attributes() {
+            return candidate.pod().attributes();
         }
     }
 
@@ -114,7 +114,7 @@ public final class EndpointSelector {
         }
         var ready = remaining.stream().filter(each -> isReady(each) && !isRemote(each)).toList();
         require(each -> !each.candidate().isGone(), Verdict.STALE);
-        require(each -> each.traits().condition() != Condition.UNREADY, Verdict.UNREADY);
+        require(each -> each.attributes().condition() != Condition.UNREADY, Verdict.UNREADY);
         require(each -> each.reach() != Reachability.NONE, Verdict.NOT_ALLOWED);
         // A global Service applies its traffic policy only in the own cluster, unlike a
         // ServiceImport.
@@ -171,7 +171,7 @@ public final class EndpointSelector {
     }
 
     private List<TopologyLevel> levels() {
-        var levels = spec.options().nearness();
+        var levels = spec.options().topologyLevels();
         return levels.isEmpty() ? List.of(TopologyLevel.values()) : levels;
     }
 
@@ -204,14 +204,14 @@ public final class EndpointSelector {
      * ready endpoint has them and at least one hint matches this node.
      */
     private void preferHinted(List<Evaluation> ready) {
-        if (ready.stream().noneMatch(each -> each.traits().forNodes().isEmpty())
+        if (ready.stream().noneMatch(each -> each.attributes().forNodes().isEmpty())
                 && prefer(
-                        each -> each.traits().forNodes().contains(locality.own().name()),
+                        each -> each.attributes().forNodes().contains(locality.own().name()),
                         Verdict.NOT_NEAREST)) {
             rule = Rule.NODE_HINTS;
-        } else if (ready.stream().noneMatch(each -> each.traits().forZones().isEmpty())
+        } else if (ready.stream().noneMatch(each -> each.attributes().forZones().isEmpty())
                 && prefer(
-                        each -> each.traits().forZones().contains(locality.own().zone()),
+                        each -> each.attributes().forZones().contains(locality.own().zone()),
                         Verdict.NOT_NEAREST)) {
             rule = Rule.ZONE_HINTS;
         }
@@ -223,11 +223,11 @@ public final class EndpointSelector {
     }
 
     private boolean shares(TopologyLevel level, Evaluation each) {
-        return locality.shares(level, each.candidate().pod().node(), each.traits().zone());
+        return locality.shares(level, each.candidate().pod().node(), each.attributes().zone());
     }
 
     private static boolean isReady(Evaluation each) {
-        return each.traits().condition() == Condition.READY;
+        return each.attributes().condition() == Condition.READY;
     }
 
     private boolean prefer(Predicate<Evaluation> better, Verdict otherwise) {

@@ -53,7 +53,8 @@ record ExportedEndpoints(
             candidates.add(
                     each.exportedBy(
                             exporter,
-                            each.pod().withTraits(each.pod().traits().withTargets(targets))));
+                            each.pod()
+                                    .withAttributes(each.pod().attributes().withTargets(targets))));
         }
         return candidates;
     }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
+import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.service.GlobalService;
 import java.util.ArrayList;
@@ -51,7 +52,7 @@ public final class GlobalServicePlanner {
                         derived.withFrontend(derived.clusterIps(), ports),
                         service.affinitySeconds(),
                         policy.distribution(),
-                        policy.options().nearness(),
+                        policy.options().topologyLevels(),
                         policy.options().internalLocal());
         return new ServicePlanner(spec, candidates, endpoints.locality());
     }
@@ -72,7 +73,16 @@ public final class GlobalServicePlanner {
                 distribution,
                 new TreeSet<>(),
                 new ServiceSpec.Options(
-                        new TreeMap<>(), nearness, internalLocal, false, false, "", false));
+                        new TreeMap<>(),
+                        nearness,
+                        internalLocal,
+                        false,
+                        false,
+                        "",
+                        false,
+                        false,
+                        ServiceExposure.NONE,
+                        null));
     }
 
     /**

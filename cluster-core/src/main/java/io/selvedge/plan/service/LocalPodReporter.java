@@ -157,9 +157,9 @@ public final class LocalPodReporter {
                 !outOfContact && hasPassed(contactChangedAt + RECONNECT_GRACE_MILLIS, millis);
         boolean disconnected =
                 cutOff
-                        ? reported.unheard()
+                        ? reported.disconnected()
                                 || hasPassed(cutOffChangedAt + DISCONNECTED_AFTER_MILLIS, millis)
-                        : reported.unheard() && !apiIsCurrent;
+                        : reported.disconnected() && !apiIsCurrent;
         rememberPods(running, apiIsCurrent, millis);
         var round = new Evaluation(running, pods, apiIsCurrent, millis, seconds);
         relevantServices.clear();
@@ -185,7 +185,7 @@ public final class LocalPodReporter {
     private boolean showsNodeUnknown(TrustedService service) {
         return service.spec().pods().stream()
                 .anyMatch(pod ->
-                        self.equals(pod.node()) && pod.traits().has(EndpointFlag.NODE_UNKNOWN));
+                        self.equals(pod.node()) && pod.attributes().has(EndpointFlag.NODE_UNKNOWN));
     }
 
     /**
@@ -344,7 +344,7 @@ public final class LocalPodReporter {
                 TrustedService service, List<ServiceSpec.Pod> listed, RunningPod pod) {
             var sameName = listed.stream().filter(each -> each.name().equals(pod.name())).toList();
             var readiness =
-                    service.spec().options().unreadyServe() ? Readiness.READY : pod.readiness();
+                    service.spec().options().publishNotReady() ? Readiness.READY : pod.readiness();
             var own = pod.addresses().stream().filter(this::isOwn).toList();
             boolean added = sameName.isEmpty() && isAddition(service.spec(), pod);
             for (var address : own) {
@@ -412,7 +412,8 @@ public final class LocalPodReporter {
                             .orElse(null);
             boolean kubeletIsAhead =
                     readiness == Readiness.READY
-                            && sameFamily.stream().anyMatch(each -> !each.traits().terminating());
+                            && sameFamily.stream()
+                                    .anyMatch(each -> !each.attributes().terminating());
             if (api == null) {
                 return kubeletIsAhead || sameFamily.stream().anyMatch(Evaluation::mayServe)
                         ? claimForNewAddress(entry, readiness)
@@ -421,13 +422,13 @@ public final class LocalPodReporter {
             if (readiness == Readiness.UNREADY) {
                 return mayServe(api) ? Claim.UNREADY : Claim.RUNNING;
             }
-            if (api.traits().condition() == Condition.READY
-                    || api.traits().has(EndpointFlag.NODE_UNKNOWN)) {
+            if (api.attributes().condition() == Condition.READY
+                    || api.attributes().has(EndpointFlag.NODE_UNKNOWN)) {
                 confirmed.add(entry);
                 // A peer may receive this report before the Service that lists the new address.
                 return !apiIsCurrent && wasReady(entry) ? Claim.READY : Claim.RUNNING;
             }
-            return kubeletIsAhead || (api.traits().unreadyByOutage() && wasReady(entry))
+            return kubeletIsAhead || (api.attributes().unreadyByOutage() && wasReady(entry))
                     ? Claim.READY
                     : Claim.RUNNING;
         }
@@ -445,7 +446,8 @@ public final class LocalPodReporter {
 
         /** Returns whether nodes use a listed pod unless this node corrects it. */
         private static boolean mayServe(ServiceSpec.Pod pod) {
-            return pod.traits().condition() != Condition.UNREADY || pod.traits().unreadyByOutage();
+            return pod.attributes().condition() != Condition.UNREADY
+                    || pod.attributes().unreadyByOutage();
         }
 
         private boolean wasReady(Entry entry) {
@@ -469,14 +471,12 @@ public final class LocalPodReporter {
                             fresh.pod(),
                             fresh.address(),
                             claim,
-                            first.basis(),
                             first.since(),
                             listed));
         }
 
         private Entry entry(TrustedService service, String pod, IpAddress address) {
-            return new Entry(
-                    service.spec().id(), pod, address, Claim.RUNNING, service.version(), seconds);
+            return new Entry(service.spec().id(), pod, address, Claim.RUNNING, seconds, false);
         }
 
         private boolean isOwn(IpAddress address) {

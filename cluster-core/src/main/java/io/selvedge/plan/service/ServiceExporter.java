@@ -186,7 +186,7 @@ public final class ServiceExporter {
         /** Returns the endpoint's rank; lower ranks are preferred. */
         int rank() {
             return (link == PeerLink.State.INTERRUPTED ? 8 : 0)
-                    + (pod.traits().condition() == ServiceSpec.Condition.READY ? 0 : 4)
+                    + (pod.attributes().condition() == ServiceSpec.Condition.READY ? 0 : 4)
                     + (lastResort ? 2 : 0)
                     + (link == PeerLink.State.FLAPPING ? 1 : 0);
         }
@@ -214,8 +214,8 @@ public final class ServiceExporter {
                             : locality.view().podCidrOwner(each.address().asCidr());
             var link = locality.link(node).state();
             boolean serves =
-                    each.pod().traits().condition() != ServiceSpec.Condition.UNREADY
-                            || spec.options().unreadyServe();
+                    each.pod().attributes().condition() != ServiceSpec.Condition.UNREADY
+                            || spec.options().publishNotReady();
             if (address != null
                     && serves
                     && !each.isGone()
@@ -228,7 +228,7 @@ public final class ServiceExporter {
                 usable.add(
                         new Exportable(
                                 new ServiceSpec.Pod(
-                                        null, each.pod().name(), address, each.pod().more()),
+                                        null, each.pod().name(), address, each.pod().attributes()),
                                 address,
                                 each.lastResort(),
                                 link));
@@ -252,19 +252,19 @@ public final class ServiceExporter {
                                 Collectors.groupingBy(each ->
                                         List.of(
                                                 each.address().isV6(),
-                                                each.pod().traits().targets())));
+                                                each.pod().attributes().targets())));
         for (var group : groups.values()) {
             int best = group.stream().mapToInt(Exportable::rank).min().orElse(0);
             for (var each : group) {
-                var traits = each.pod().traits();
-                if (each.rank() == best || traits.condition() != ServiceSpec.Condition.READY) {
+                var attributes = each.pod().attributes();
+                if (each.rank() == best || attributes.condition() != ServiceSpec.Condition.READY) {
                     kept.add(each);
                 } else if (each.link() != PeerLink.State.INTERRUPTED) {
                     kept.add(
                             new Exportable(
                                     each.pod()
-                                            .withTraits(
-                                                    traits.withCondition(
+                                            .withAttributes(
+                                                    attributes.withCondition(
                                                             ServiceSpec.Condition.DRAINING)),
                                     each.address(),
                                     each.lastResort(),

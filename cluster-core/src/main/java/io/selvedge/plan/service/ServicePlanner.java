@@ -164,12 +164,14 @@ public final class ServicePlanner {
 
     /** Returns whether only the outage of its Node makes a pod appear as not ready. */
     private static boolean mayBeReady(EndpointCandidate candidate) {
-        var traits = candidate.pod().traits();
-        return candidate.claim() == null && traits.unreadyByOutage() && !traits.terminating();
+        var attributes = candidate.pod().attributes();
+        return candidate.claim() == null
+                && attributes.unreadyByOutage()
+                && !attributes.terminating();
     }
 
     private static boolean isReady(EndpointSelector.Evaluation each) {
-        return each.candidate().pod().traits().condition() == ServiceSpec.Condition.READY;
+        return each.candidate().pod().attributes().condition() == ServiceSpec.Condition.READY;
     }
 
     /**
@@ -342,7 +344,7 @@ public final class ServicePlanner {
         for (var each : candidates) {
             if (locality.self().equals(each.pod().node())
                     && !locality.isOwnPod(each.address())
-                    && !each.pod().traits().has(ServiceSpec.EndpointFlag.LAN_DEVICE)
+                    && !each.pod().attributes().has(ServiceSpec.EndpointFlag.LAN_DEVICE)
                     && locality.route(locality.self(), each.address()).reach()
                             == EndpointLocality.Reachability.LOCAL) {
                 var gateway =

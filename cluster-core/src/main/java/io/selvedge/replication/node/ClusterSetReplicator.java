@@ -3,9 +3,9 @@
 package io.selvedge.replication.node;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.ExportedEdge;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.gossip.ClusterSetQuotas;
 import io.selvedge.replication.gossip.Gossip;
@@ -164,7 +164,7 @@ final class ClusterSetReplicator {
     }
 
     void markExportChanged(SignedRecord record) {
-        if (ExportedEdge.isSubject(record.header().subject())) {
+        if (isEdge(record)) {
             remoteEdges.markChanged(record);
         } else {
             exports.markChanged(record);
@@ -190,7 +190,7 @@ final class ClusterSetReplicator {
 
     void onDeleted(List<SignedRecord> records) {
         for (var record : records) {
-            if (isOwnExport(record) && ExportedEdge.isSubject(record.header().subject())) {
+            if (isOwnExport(record) && isEdge(record)) {
                 ownEdges.invalidate();
             } else if (isOwnExport(record)) {
                 ownExports.onDeleted(record);
@@ -315,6 +315,10 @@ final class ClusterSetReplicator {
         if (!garbage.isEmpty()) {
             replica.gossip(new Gossip.GarbageFound(garbage, replica::isGarbage), now, random);
         }
+    }
+
+    private static boolean isEdge(SignedRecord record) {
+        return record.header().type().equals(RecordType.EXPORTED_EDGE);
     }
 
     private boolean isOwnExport(SignedRecord record) {

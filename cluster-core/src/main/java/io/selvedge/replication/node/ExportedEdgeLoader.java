@@ -154,16 +154,12 @@ final class ExportedEdgeLoader {
         var slots = new HashSet<RecordSlot>();
         for (var remote : RemoteEdges.of(clusterSet, name)) {
             var cluster = Objects.requireNonNull(clusterSet.clusters().get(remote.cluster()));
-            var subject =
-                    ExportedEdge.subject(
-                            cluster.name(),
-                            ExportedEdge.namespaceOf(cluster.admission()),
-                            remote.uid());
+            var subject = ExportedEdge.subject(cluster.name(), remote.uid());
             for (var connector : cluster.connectors()) {
                 slots.add(
                         new RecordSlot(
                                 new Scope.OfExports(cluster.name()),
-                                RecordType.EXPORTED_SERVICE,
+                                RecordType.EXPORTED_EDGE,
                                 subject,
                                 connector.recordKey()));
             }

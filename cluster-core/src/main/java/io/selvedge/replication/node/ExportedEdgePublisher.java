@@ -5,6 +5,7 @@ package io.selvedge.replication.node;
 import io.selvedge.model.ExportedEdge;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.index.RecordSet;
@@ -67,11 +68,7 @@ final class ExportedEdgePublisher {
         var scope = new Scope.OfExports(home.name());
         var before = published == null ? read(stored, scope) : published;
         var desired = describe(view, home);
-        before.forEach((subject, edge) -> {
-            if (home.admission().mayExport(edge.namespace())) {
-                desired.putIfAbsent(subject, edge.withdrawn());
-            }
-        });
+        before.forEach((subject, edge) -> desired.putIfAbsent(subject, edge.withdrawn()));
         var signed = new ArrayList<SignedRecord>();
         desired.forEach((subject, edge) -> {
             if (!edge.equals(before.get(subject))) {
@@ -114,11 +111,8 @@ final class ExportedEdgePublisher {
                         if (grant.isEdge()
                                 && shared.contains(grant.name())
                                 && RemoteEdges.tunnelsOf(view, node) != null) {
-                            var edge = RemoteEdges.describe(view, node, grant, home.admission());
-                            edges.put(
-                                    ExportedEdge.subject(
-                                            home.name(), edge.namespace(), edge.name()),
-                                    edge);
+                            var edge = RemoteEdges.describe(view, node, grant);
+                            edges.put(ExportedEdge.subject(home.name(), edge.name()), edge);
                         }
                     });
         }
@@ -129,7 +123,7 @@ final class ExportedEdgePublisher {
         var edges = new HashMap<Subject, ExportedEdge>();
         for (var record : stored.matching(scope, entry -> entry.writer().equals(key))) {
             var subject = record.header().subject();
-            if (ExportedEdge.isSubject(subject)
+            if (record.header().type().equals(RecordType.EXPORTED_EDGE)
                     && record.decode().map(DecodedRecord::payload).orElse(null)
                             instanceof ExportedEdge edge) {
                 edges.put(subject, edge);

@@ -60,7 +60,8 @@ final class LocalRecordSource {
             return List.of();
         }
         var record =
-                own.signIfChanged(stored, self, new Endpoint(addresses, IKE_PORT, "userspace", 1));
+                own.signIfChanged(
+                        stored, self, new Endpoint(addresses, IKE_PORT, Endpoint.CAPABILITY));
         return record == null ? List.of() : List.of(record);
     }
 

@@ -42,14 +42,9 @@ public final class ExportLimits {
      */
     public static @Nullable String violation(DecodedRecord record, ClusterSetView clusterSet) {
         var header = record.header();
-        var spec =
-                switch (record.payload()) {
-                    case ExportedService export -> export.spec();
-                    case ExportedEdge edge -> edge.placeholder();
-                    default -> null;
-                };
-        if (!(header.scope() instanceof Scope.OfExports(var name)) || spec == null) {
-            return "the record is not an exported Service in a scope for exports";
+
+        if (!(header.scope() instanceof Scope.OfExports(var name))) {
+            return "the record is not in a scope for exports";
         }
         var cluster = clusterSet.clusters().get(name);
         if (cluster == null) {
@@ -59,11 +54,13 @@ public final class ExportLimits {
                 .noneMatch(each -> each.recordKey().equals(header.writer()))) {
             return "the writer is not a connector of cluster " + name;
         }
-        if (record.payload() instanceof ExportedEdge edge
-                ? !header.subject()
-                        .equals(ExportedEdge.subject(name, edge.namespace(), edge.name()))
-                : ExportedEdge.isSubject(header.subject())) {
-            return "the subject does not name this edge of cluster " + name;
+        if (record.payload() instanceof ExportedEdge edge) {
+            return header.subject().equals(ExportedEdge.subject(name, edge.name()))
+                    ? null
+                    : "the subject does not name this edge of cluster " + name;
+        }
+        if (!(record.payload() instanceof ExportedService(var spec))) {
+            return "the record is not an exported Service or edge";
         }
         var part = ExportedService.partOf(header.subject());
         if (part == null
@@ -111,7 +108,7 @@ public final class ExportLimits {
         var permitted = Cidr.merged(admission.podCidrs());
         for (var pod : spec.pods()) {
             var address = pod.address();
-            var hostname = pod.traits().hostname();
+            var hostname = pod.attributes().hostname();
             if (address == null || permitted.stream().noneMatch(cidr -> cidr.contains(address))) {
                 return "endpoint %s of Service %s is outside the pod CIDRs of cluster %s"
                         .formatted(address, spec.id(), admission.name());

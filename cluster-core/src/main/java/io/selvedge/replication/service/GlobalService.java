@@ -99,7 +99,7 @@ public record GlobalService(List<Exporter> exporters) {
         }
 
         public boolean isReady() {
-            return pod.traits().condition() == ServiceSpec.Condition.READY;
+            return pod.attributes().condition() == ServiceSpec.Condition.READY;
         }
 
         /** Returns the target port for a port of the global Service, or 0 if it is not served. */

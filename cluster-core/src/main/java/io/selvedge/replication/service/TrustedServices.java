@@ -217,7 +217,7 @@ public final class TrustedServices {
         for (at++; at < shard.size() && shard.get(at).continues(first); at++) {
             var part = shard.get(at).spec();
             others.addAll(part.pods());
-            // The parts with pods from earlier releases repeat the ports, which may be outdated.
+            // A part contains either further ports or further pods.
             if (part.pods().isEmpty()) {
                 ports.addAll(part.ports());
             }

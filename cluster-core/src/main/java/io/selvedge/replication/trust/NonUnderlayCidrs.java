@@ -24,7 +24,7 @@ record NonUnderlayCidrs(@Nullable FabricSettings settings) {
 
     Endpoint removeFrom(Endpoint endpoint) {
         var underlay = endpoint.addresses().stream().filter(a -> !covers(a)).toList();
-        return new Endpoint(underlay, endpoint.port(), endpoint.backend(), endpoint.incarnation());
+        return new Endpoint(underlay, endpoint.port(), endpoint.capability());
     }
 
     private static boolean anyContains(Collection<Cidr> cidrs, IpAddress address) {

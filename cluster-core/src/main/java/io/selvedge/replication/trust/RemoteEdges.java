@@ -78,12 +78,10 @@ public final class RemoteEdges {
     }
 
     /** Describes an edge of this cluster, as its connectors do for other clusters. */
-    public static ExportedEdge describe(
-            View view, Subject node, Payload.NodeGrant grant, ClusterAdmission admission) {
+    public static ExportedEdge describe(View view, Subject node, Payload.NodeGrant grant) {
         var seen = view.observation(node);
         var mapping = view.mapping(node);
         return new ExportedEdge(
-                ExportedEdge.namespaceOf(admission),
                 grant.name(),
                 grant.ikeKey(),
                 grant.reachableAddresses(seen == null ? null : seen.payload()).stream()
@@ -101,7 +99,7 @@ public final class RemoteEdges {
     public static Map<String, Copies> read(View view, TrustedCluster cluster, String connector) {
         var edges = new HashMap<String, Copies>();
         var stored = view.stored(new Scope.OfExports(cluster.name()));
-        var namespace = ExportedEdge.namespaceOf(cluster.admission());
+
         var writers =
                 cluster.connectors().stream()
                         .sorted(Comparator.comparing(each -> !each.name().equals(connector)))
@@ -110,8 +108,7 @@ public final class RemoteEdges {
             for (var record : stored) {
                 var header = record.header();
                 if (record.payload() instanceof ExportedEdge edge
-                        && header.writer().equals(writer.recordKey())
-                        && edge.namespace().equals(namespace)) {
+                        && header.writer().equals(writer.recordKey())) {
                     edges.merge(
                             edge.name(),
                             new Copies(

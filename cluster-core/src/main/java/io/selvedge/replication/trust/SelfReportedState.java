@@ -28,7 +28,7 @@ final class SelfReportedState {
         var entries = new TreeSet<>(reported.entries());
         return entries.removeIf(entry ->
                 grant.payload().podCidrs().stream().noneMatch(own -> own.contains(entry.address())))
-                ? new LocalPods(entries, reported.unheard())
+                ? new LocalPods(entries, reported.disconnected())
                 : reported;
     }
 

@@ -144,7 +144,7 @@ class RemoteEdgePathsTest {
 
     private static Plan plan(int host, ClusterRoutes.State relay) {
         var addresses = List.of(IpAddress.parse("198.51.100." + host));
-        var edge = new ExportedEdge("default", "edge1", FLANNEL.ikeKey(EDGE), addresses, 0, null);
+        var edge = new ExportedEdge("edge1", FLANNEL.ikeKey(EDGE), addresses, 0, null);
         var view =
                 HOST.joined()
                         .with(FLANNEL.export(CONNECTOR, edge))

@@ -6,9 +6,10 @@ import static io.selvedge.model.TransportProtocol.TCP;
 import static io.selvedge.model.TransportProtocol.UDP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.RecordVersion;
@@ -93,7 +94,8 @@ class SubstitutionFinderTest {
     }
 
     private static ServiceSpec.Pod endpoint(int node, IpAddress address) {
-        return new ServiceSpec.Pod(Fabrics.subject(node), "", address, null);
+        return new ServiceSpec.Pod(
+                Fabrics.subject(node), "", address, ServiceSpec.PodAttributes.DEFAULT);
     }
 
     private static IpAddress gateway(int node) {
@@ -136,8 +138,9 @@ class SubstitutionFinderTest {
                         old.fabricCidr(),
                         old.connectors(),
                         1400,
-                        Bytes.EMPTY,
-                        cloud),
+                        cloud,
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT),
                 1);
     }
 }

@@ -59,7 +59,7 @@ public final class ClusterSetFixture {
                         service.affinitySeconds(),
                         service.distribution(),
                         service.pods(),
-                        null)
+                        ServiceSpec.Options.DEFAULT)
                 .withExport(export);
     }
 
@@ -70,7 +70,7 @@ public final class ClusterSetFixture {
     public static ServiceSpec withBothAddresses(TestCluster cluster, IpFamily... families) {
         var v4 = GlobalServiceFixture.pod(cluster, GlobalServiceFixture.EDGE);
         var address = cluster.podsV6(GlobalServiceFixture.EDGE).address(7);
-        var v6 = new ServiceSpec.Pod(v4.node(), v4.name(), address, v4.more());
+        var v6 = new ServiceSpec.Pod(v4.node(), v4.name(), address, v4.attributes());
         var none = new TreeMap<String, String>();
         return exported(
                 GlobalServiceFixture.till(v4, v6),
@@ -90,6 +90,6 @@ public final class ClusterSetFixture {
                 seconds,
                 service.distribution(),
                 service.pods(),
-                service.more());
+                service.options());
     }
 }

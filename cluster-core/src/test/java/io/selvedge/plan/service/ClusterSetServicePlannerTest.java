@@ -47,7 +47,7 @@ class ClusterSetServicePlannerTest {
     @Test
     void spreadsOverAllReachableClusters() {
         var hinted = pod(BEIJING, EDGE);
-        hinted = hinted.withTraits(hinted.traits().withHints(List.of("edge1"), List.of()));
+        hinted = hinted.withAttributes(hinted.attributes().withHints(List.of("edge1"), List.of()));
         set.put(exported(till(hinted), 1));
         assertThat(backends(80)).containsExactly(OWN_EDGE, IN_SHANGHAI, IN_SUZHOU);
 

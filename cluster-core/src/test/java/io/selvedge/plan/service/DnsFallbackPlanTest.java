@@ -56,7 +56,8 @@ class DnsFallbackPlanTest {
     @Test
     void usesNoAddressThatCalicoMayGiveToPod() {
         fabric.settings(
-                new CloudNetwork(CloudNetwork.Cni.CALICO, new TreeSet<>(), new TreeMap<>()),
+                new CloudNetwork(
+                        CloudNetwork.Cni.CALICO, new TreeSet<>(), new TreeMap<>(), new TreeMap<>()),
                 FabricDns.DEFAULT);
 
         assertThat(plan(1, Mode.CONNECTOR).redirects()).isEmpty();
@@ -66,7 +67,11 @@ class DnsFallbackPlanTest {
     @Test
     void listensOnConnectorWithFlannel() {
         fabric.settings(
-                new CloudNetwork(CloudNetwork.Cni.FLANNEL, new TreeSet<>(), new TreeMap<>()),
+                new CloudNetwork(
+                        CloudNetwork.Cni.FLANNEL,
+                        new TreeSet<>(),
+                        new TreeMap<>(),
+                        new TreeMap<>()),
                 FabricDns.DEFAULT);
 
         assertThat(plan(0, Mode.CONNECTOR).listeners()).containsExactly(gateway(0));

@@ -98,9 +98,9 @@ class EndpointOutageTrackerTest {
         assertThat(after(1)).as("the kubelet never reported").isEqualTo("UNREADY[NODE_UNKNOWN]");
     }
 
-    private void list(String name, PodAttributes traits) {
+    private void list(String name, PodAttributes attributes) {
         var spec = ServiceFixture.service(name, 5, List.of(), false, List.of());
-        var pods = new TreeSet<Pod>(List.of(ServiceFixture.pod(1, traits).withNode(null)));
+        var pods = new TreeSet<Pod>(List.of(ServiceFixture.pod(1, attributes).withNode(null)));
         listed.put(spec.id(), new ServiceIntent(spec, new TreeMap<>(Map.of("edge1", pods))));
     }
 
@@ -118,7 +118,7 @@ class EndpointOutageTrackerTest {
         published = tracker.next(new TreeMap<>(listed), unknown ? Set.of("edge1") : Set.of(), now);
         return published.values().stream()
                 .flatMap(service -> pods(service).stream())
-                .map(pod -> pod.traits().condition().name() + pod.traits().flags())
+                .map(pod -> pod.attributes().condition().name() + pod.attributes().flags())
                 .collect(Collectors.joining(" "));
     }
 }

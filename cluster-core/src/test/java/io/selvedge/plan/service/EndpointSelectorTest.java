@@ -211,8 +211,14 @@ class EndpointSelectorTest {
 
     @Test
     void prefersPeerHostViaGatewayOverUnencryptedEndpoint() {
-        var outside = new Pod(null, "", IpAddress.parse("192.0.2.9"), null);
-        var ofPeer = new Pod(node(2), "host", IpAddress.parse("192.168.0.2"), null);
+        var outside =
+                new Pod(null, "", IpAddress.parse("192.0.2.9"), ServiceSpec.PodAttributes.DEFAULT);
+        var ofPeer =
+                new Pod(
+                        node(2),
+                        "host",
+                        IpAddress.parse("192.168.0.2"),
+                        ServiceSpec.PodAttributes.DEFAULT);
         assertThat(fixture.planner(till(outside, ofPeer)).frontends().getFirst().backends())
                 .hasToString("[10.244.2.1:5353]");
         assertThat(fixture.planner(till(outside)).frontends().getFirst().backends())
@@ -224,7 +230,7 @@ class EndpointSelectorTest {
                                                         node(1),
                                                         "host",
                                                         IpAddress.parse("192.168.0.1"),
-                                                        null)))
+                                                        ServiceSpec.PodAttributes.DEFAULT)))
                                 .hostPorts())
                 .containsExactly(
                         Map.entry(
@@ -238,14 +244,22 @@ class EndpointSelectorTest {
 
     @Test
     void excludesUnauthorizedHostsAndReservedAddresses() {
-        assertThat(verdicts(till(new Pod(node(3), "host", IpAddress.parse("192.168.0.3"), null))))
+        assertThat(
+                        verdicts(
+                                till(
+                                        new Pod(
+                                                node(3),
+                                                "host",
+                                                IpAddress.parse("192.168.0.3"),
+                                                ServiceSpec.PodAttributes.DEFAULT))))
                 .endsWith("NOT_ALLOWED");
         for (var address :
                 List.of(
                         TestRecords.grant(1).fabricAddress(),
                         IpAddress.parse("10.96.0.9"),
                         IpAddress.parse("127.0.0.1"))) {
-            var service = till(new Pod(node(1), "host", address, null));
+            var service =
+                    till(new Pod(node(1), "host", address, ServiceSpec.PodAttributes.DEFAULT));
             assertThat(verdicts(service)).endsWith("NOT_ALLOWED");
             assertThat(fixture.planner(service).hostPorts()).isEmpty();
         }
@@ -314,7 +328,7 @@ class EndpointSelectorTest {
 
     @Test
     void usesEvictedOrUnconfirmedPodOnlyAsLastResort() {
-        var evicted = pod(1, unready(1, NODE_UNKNOWN).traits().withFlag(TERMINATING));
+        var evicted = pod(1, unready(1, NODE_UNKNOWN).attributes().withFlag(TERMINATING));
         fixture.claims(1, entry("till-1", "10.244.1.7", Claim.READY));
         assertThat(verdicts(till(evicted, unready(2, NODE_RETURNED), pod(16))))
                 .isEqualTo("ALL: 16.7; 1.7 DRAINING, 2.7 UNCONFIRMED");
@@ -325,8 +339,8 @@ class EndpointSelectorTest {
 
     @Test
     void followsHostNetworkPodOfUnknownNode() {
-        var traits = unready(2, NODE_UNKNOWN).traits();
-        var service = till(new Pod(node(2), "host", IpAddress.parse("192.168.0.2"), traits));
+        var attributes = unready(2, NODE_UNKNOWN).attributes();
+        var service = till(new Pod(node(2), "host", IpAddress.parse("192.168.0.2"), attributes));
         assertThat(verdicts(service)).isEqualTo("ALL: 2.1; ");
         fixture.claims(2, entry("host", "10.244.2.1", Claim.UNREADY));
         assertThat(verdicts(service)).isEqualTo("ALL: ; 2.1 UNREADY");
@@ -338,21 +352,15 @@ class EndpointSelectorTest {
         fixture.claims(
                 2,
                 new LocalPods.Entry(
-                        moved.service(),
-                        moved.pod(),
-                        moved.address(),
-                        moved.claim(),
-                        moved.basis(),
-                        0,
-                        true));
+                        moved.service(), moved.pod(), moved.address(), moved.claim(), 0, true));
         assertThat(verdicts(till(pod(1), pod(2)))).contains("2.8");
         assertThat(verdicts(till(pod(1)))).isEqualTo("ALL: 1.7; ");
     }
 
     @Test
     void reachesLanDeviceOnlyFromItsSite() {
-        var traits = PodAttributes.DEFAULT.withFlag(LAN_DEVICE);
-        var device = new Pod(node(1), "", IpAddress.parse("192.168.0.71"), traits);
+        var attributes = PodAttributes.DEFAULT.withFlag(LAN_DEVICE);
+        var device = new Pod(node(1), "", IpAddress.parse("192.168.0.71"), attributes);
         assertThat(verdicts(till(device))).isEqualTo("ALL: 192.168.0.71; ");
         assertThat(fixture.planner(till(device)).hostPorts()).isEmpty();
         assertThat(verdicts(till(device.withNode(node(2))))).isEqualTo("ALL: 192.168.0.71; ");

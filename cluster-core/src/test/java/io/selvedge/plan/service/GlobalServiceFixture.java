@@ -6,7 +6,6 @@ import static io.selvedge.testing.TestCluster.BEIJING;
 import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
 
-import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.ExportedEdge;
@@ -16,6 +15,7 @@ import io.selvedge.model.IpFamily;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.Port;
@@ -28,7 +28,9 @@ import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import io.selvedge.testing.TestCluster;
+import io.selvedge.testing.TestPayloads;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -132,7 +134,7 @@ public final class GlobalServiceFixture {
         }
         replace(
                 BEIJING.admit(
-                        new ClusterAdmission(
+                        TestPayloads.admission(
                                 old.name(),
                                 old.root(),
                                 old.podCidrs(),
@@ -151,10 +153,10 @@ public final class GlobalServiceFixture {
         replace(
                 cluster.signer(CONNECTOR)
                         .sign(
-                                ExportedEdge.subject(cluster.name(), "default", "edge1"),
+                                ExportedEdge.subject(cluster.name(), "edge1"),
                                 new Scope.OfExports(cluster.name()),
                                 new RecordVersion(1, ++sequence),
-                                new ExportedEdge("default", "edge1", key, addresses, 0, null)));
+                                new ExportedEdge("edge1", key, addresses, 0, null)));
     }
 
     public void link(int node, PeerLink.State state) {
@@ -163,16 +165,17 @@ public final class GlobalServiceFixture {
 
     /** Returns the pod with the address 7 and the hostname {@code till-NODE} on a node. */
     public static Pod pod(TestCluster cluster, int node) {
-        var traits =
+        var attributes =
                 new ServiceSpec.PodAttributes(
                         ServiceSpec.Condition.READY,
                         "",
                         "till-" + node,
                         List.of(),
                         List.of(),
-                        new TreeMap<>());
+                        new TreeMap<>(),
+                        Collections.emptySortedSet());
         return new Pod(
-                cluster.subject(node), "till-" + node, cluster.pods(node).address(7), traits);
+                cluster.subject(node), "till-" + node, cluster.pods(node).address(7), attributes);
     }
 
     /** Returns the global Service {@code shop/till} with a ClusterIP. */
@@ -200,7 +203,10 @@ public final class GlobalServiceFixture {
                         false,
                         false,
                         "",
-                        true));
+                        true,
+                        false,
+                        ServiceExposure.NONE,
+                        null));
     }
 
     public static ServiceSpec withPorts(ServiceSpec service, Port... ports) {

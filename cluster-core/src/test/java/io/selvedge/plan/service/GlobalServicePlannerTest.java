@@ -185,7 +185,7 @@ class GlobalServicePlannerTest {
                         Integer.MAX_VALUE,
                         plain.distribution(),
                         plain.pods(),
-                        plain.more()));
+                        plain.options()));
 
         assertThat(backends(NEAREST, 80)).containsExactly("10.102.0.7:8080");
         assertThat(

@@ -28,7 +28,8 @@ class LocalPodReporterTest {
     private static final ServiceSpec.Pod UNREADY =
             pod(1, ServiceSpec.PodAttributes.DEFAULT.withCondition(Condition.UNREADY));
     private static final ServiceSpec.Pod UNKNOWN =
-            UNREADY.withTraits(UNREADY.traits().withFlag(ServiceSpec.EndpointFlag.NODE_UNKNOWN));
+            UNREADY.withAttributes(
+                    UNREADY.attributes().withFlag(ServiceSpec.EndpointFlag.NODE_UNKNOWN));
     private static final IpAddress ADDRESS_8 = IpAddress.parse("10.244.1.8");
     private static final List<Cidr> PODS = List.of(Cidr.parse("10.244.1.0/24"));
 
@@ -104,7 +105,9 @@ class LocalPodReporterTest {
         fixture.putService(till(UNKNOWN));
         running = List.of(running("till-1", 8, Readiness.UNKNOWN));
         after(0);
-        var moved = new ServiceSpec.Pod(UNKNOWN.node(), "till-1", ADDRESS_8, null);
+        var moved =
+                new ServiceSpec.Pod(
+                        UNKNOWN.node(), "till-1", ADDRESS_8, ServiceSpec.PodAttributes.DEFAULT);
         fixture.putService(till(moved));
         assertThat(after(1_000)).isEqualTo("till-1 7 GONE, till-1 8 READY");
         assertThat(after(reporter.due() - now)).isEqualTo("till-1 8 RUNNING");
@@ -148,7 +151,12 @@ class LocalPodReporterTest {
         fixture.putService(till(UNKNOWN));
         after(0);
         fixture.putService(
-                till(new ServiceSpec.Pod(pod(2).node(), "till-1", pod(2).address(), null)));
+                till(
+                        new ServiceSpec.Pod(
+                                pod(2).node(),
+                                "till-1",
+                                pod(2).address(),
+                                ServiceSpec.PodAttributes.DEFAULT)));
         disconnected = true;
         assertThat(after(0) + after(60_000)).doesNotContain("READY");
     }
@@ -180,7 +188,7 @@ class LocalPodReporterTest {
     void reportsFailedHostNetworkPodUnderGatewayAddress() {
         var host = IpAddress.parse("192.168.0.1");
         fixture.putService(
-                till(new ServiceSpec.Pod(UNKNOWN.node(), "till-1", host, UNKNOWN.more())));
+                till(new ServiceSpec.Pod(UNKNOWN.node(), "till-1", host, UNKNOWN.attributes())));
         running = List.of(new RunningPod("shop", "till-1", List.of(), Map.of(), Readiness.UNREADY));
         assertThat(after(0)).isEqualTo("till-1 1 UNREADY");
     }

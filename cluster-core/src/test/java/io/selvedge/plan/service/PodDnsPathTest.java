@@ -38,7 +38,7 @@ class PodDnsPathTest {
                         0,
                         till.distribution(),
                         till.pods(),
-                        null));
+                        ServiceSpec.Options.DEFAULT));
 
         assertThat(PodDnsPath.of(plant.facts(), SERVERS).clusterIps())
                 .isEqualTo(Stream.ofNullable(redirected).map(IpAddress::parse).toList());

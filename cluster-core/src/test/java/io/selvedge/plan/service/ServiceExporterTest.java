@@ -93,8 +93,12 @@ class ServiceExporterTest {
                                 BEIJING.subject(EDGE),
                                 "host",
                                 IpAddress.parse("192.168.1.4"),
-                                null),
-                        new Pod(null, "", IpAddress.parse("192.168.1.5"), null)));
+                                ServiceSpec.PodAttributes.DEFAULT),
+                        new Pod(
+                                null,
+                                "",
+                                IpAddress.parse("192.168.1.5"),
+                                ServiceSpec.PodAttributes.DEFAULT)));
 
         assertThat(addresses(LATER)).containsExactly("10.100.1.1");
     }
@@ -143,7 +147,7 @@ class ServiceExporterTest {
                                         BEIJING.subject(EDGE),
                                         "till-" + i,
                                         BEIJING.pods(EDGE).address(i),
-                                        null));
+                                        ServiceSpec.PodAttributes.DEFAULT));
         set.put(till(pods.toArray(Pod[]::new)));
         var imported = TrustedServices.NONE.toBuilder();
         next(LATER).forEach((name, part) -> imported.put(name, part, new RecordVersion(1, 1)));

@@ -14,6 +14,7 @@ import io.selvedge.model.LocalPods;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.Subject;
@@ -118,7 +119,6 @@ public final class ServiceFixture {
                         old.fabricCidr(),
                         old.connectors(),
                         old.mtu(),
-                        old.lanKey(),
                         cloud,
                         old.ports(),
                         dns);
@@ -157,8 +157,7 @@ public final class ServiceFixture {
     }
 
     public static LocalPods.Entry entry(String pod, String address, LocalPods.Claim claim) {
-        return new LocalPods.Entry(
-                TILL, pod, IpAddress.parse(address), claim, new RecordVersion(1, 1), 0);
+        return new LocalPods.Entry(TILL, pod, IpAddress.parse(address), claim, 0, false);
     }
 
     public void link(int number, PeerLink.State state, int distance) {
@@ -170,12 +169,12 @@ public final class ServiceFixture {
         return pod(number, ServiceSpec.PodAttributes.DEFAULT);
     }
 
-    public static Pod pod(int number, ServiceSpec.PodAttributes traits) {
+    public static Pod pod(int number, ServiceSpec.PodAttributes attributes) {
         return new Pod(
                 node(number),
                 "till-" + number,
                 IpAddress.parse("10.244.%d.7".formatted(number)),
-                traits);
+                attributes);
     }
 
     public static ServiceSpec till(Pod... pods) {
@@ -205,7 +204,10 @@ public final class ServiceFixture {
                         local,
                         false,
                         "",
-                        false));
+                        false,
+                        false,
+                        ServiceExposure.NONE,
+                        null));
     }
 
     public void putService(ServiceSpec service) {

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalPods;
 import io.selvedge.model.PeerLatencies;
-import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.gossip.TestRecords;
 import java.util.HashSet;
@@ -80,8 +79,8 @@ class ServiceFrontendPlannerProperties {
                                     IpAddress.parse(
                                             "10.244.%d.%d".formatted(node, 7 + random.nextInt(2))),
                                     List.of(LocalPods.Claim.values()).get(random.nextInt(4)),
-                                    new RecordVersion(1, 1),
-                                    0));
+                                    0,
+                                    false));
             default ->
                     fixture.putService(
                             ServiceFixture.service(
@@ -100,7 +99,8 @@ class ServiceFrontendPlannerProperties {
                                                                     "host",
                                                                     IpAddress.parse(
                                                                             "192.168.0." + each),
-                                                                    null)
+                                                                    ServiceSpec.PodAttributes
+                                                                            .DEFAULT)
                                                             : ServiceFixture.pod(each)
                                                                     .withNode(
                                                                             random.nextInt(4) == 0

@@ -7,10 +7,11 @@ import static io.selvedge.plan.service.ServiceFixture.till;
 import static io.selvedge.replication.gossip.TestRecords.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.ServiceExposure;
@@ -93,7 +94,9 @@ class ServicePlannerTest {
                                         addresses(),
                                         addresses(),
                                         new TreeSet<>(),
-                                        0));
+                                        0,
+                                        new TreeSet<>(),
+                                        List.of()));
         assertThat(externals(service)).isEmpty();
 
         var all = new ServiceFrontendPlanner(fixture.services, fixture.locality());
@@ -108,7 +111,13 @@ class ServicePlannerTest {
 
     @Test
     void opensHostNetworkEndpointToOtherClustersOnlyForGlobalService() {
-        var local = till(new Pod(node(1), "host", IpAddress.parse("192.168.0.1"), null));
+        var local =
+                till(
+                        new Pod(
+                                node(1),
+                                "host",
+                                IpAddress.parse("192.168.0.1"),
+                                ServiceSpec.PodAttributes.DEFAULT));
         fixture.putService(local);
         var all = new ServiceFrontendPlanner(fixture.services, fixture.locality());
         all.forEach(_ -> {});
@@ -123,7 +132,16 @@ class ServicePlannerTest {
                         local.distribution(),
                         local.pods(),
                         new ServiceSpec.Options(
-                                new TreeMap<>(), List.of(), false, false, false, "", true)));
+                                new TreeMap<>(),
+                                List.of(),
+                                false,
+                                false,
+                                false,
+                                "",
+                                true,
+                                false,
+                                ServiceExposure.NONE,
+                                null)));
         var change = Objects.requireNonNull(all.next(fixture.services, fixture.locality()));
 
         assertThat(change.before().getLast().entry().kind())
@@ -220,7 +238,7 @@ class ServicePlannerTest {
                 .withFrontend(
                         List.of(IpAddress.parse("10.96.0.1")),
                         new TreeSet<>(List.of(new ServiceSpec.Port("https", "TCP", 443, 6443, 0))))
-                .withPods(List.of(new Pod(null, "", endpoint, null)));
+                .withPods(List.of(new Pod(null, "", endpoint, ServiceSpec.PodAttributes.DEFAULT)));
     }
 
     private static Payload.FabricSettings settings(IpAddress server) {
@@ -232,12 +250,13 @@ class ServicePlannerTest {
                 plain.fabricCidr(),
                 plain.connectors(),
                 plain.mtu(),
-                Bytes.EMPTY,
                 new CloudNetwork(
                         CloudNetwork.Cni.SELVEDGE,
                         new TreeSet<>(),
                         new TreeMap<>(),
-                        new TreeMap<>(Map.of(server, 6443))));
+                        new TreeMap<>(Map.of(server, 6443))),
+                ConnectorPorts.DEFAULT,
+                FabricDns.DEFAULT);
     }
 
     private static ServiceSpec local(Pod... pods) {

@@ -382,6 +382,6 @@ class GossipTest {
                 new Subject("beijing", uid),
                 scope,
                 new RecordVersion(0, version),
-                new Payload.Endpoint(List.of(), port, "userspace", 1));
+                new Payload.Endpoint(List.of(), port, 1));
     }
 }

@@ -20,6 +20,7 @@ import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.testing.TestKeys;
+import io.selvedge.testing.TestPayloads;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -158,7 +159,7 @@ class RecordCorruptionTest {
         var key = TestKeys.signer(number).key();
         var template = TestRecords.grant(number);
         var grant =
-                new Payload.NodeGrant(
+                TestPayloads.grant(
                         template.name(),
                         template.roles(),
                         template.site(),

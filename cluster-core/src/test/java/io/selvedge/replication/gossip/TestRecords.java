@@ -18,6 +18,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.trust.View;
+import io.selvedge.testing.TestPayloads;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -98,7 +99,7 @@ public final class TestRecords {
      * connector. Any other node is an edge whose number determines its site.
      */
     public static NodeGrant grant(int node, int address, int pods, int keys) {
-        return new NodeGrant(
+        return TestPayloads.grant(
                 "node" + node,
                 new TreeSet<>(node == 0 ? Set.of(Role.CLOUD, Role.CONNECTOR) : Set.of(Role.EDGE)),
                 node == 0 ? "cloud" : node < 16 ? "plant" : "other",
@@ -114,7 +115,7 @@ public final class TestRecords {
     }
 
     public static Payload.FabricSettings settings(String cluster) {
-        return new Payload.FabricSettings(
+        return TestPayloads.settings(
                 cluster,
                 new TreeSet<>(List.of(Cidr.parse("10.244.0.0/16"))),
                 new TreeSet<>(List.of(Cidr.parse("10.96.0.0/16"))),

@@ -19,6 +19,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.trust.View;
+import io.selvedge.testing.TestPayloads;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +58,7 @@ class ViewScaleTest {
 
     private static List<DecodedRecord> recordsOf(int node, int sequence) {
         var underlay = IpAddress.of(new byte[] {10, 99, (byte) (node >> 8), (byte) node});
-        var endpoint = new Payload.Endpoint(List.of(underlay), 500, "userspace", sequence);
+        var endpoint = new Payload.Endpoint(List.of(underlay), 500, sequence);
         return List.of(
                 granted(FIRST, node, grant(node)),
                 writtenBy(key(node), node(node), scope(node), sequence, 0, endpoint),
@@ -73,7 +74,7 @@ class ViewScaleTest {
     private static NodeGrant grant(int node) {
         var template = TestRecords.grant(node, node, 0, node);
         var pods = new Cidr(Cidr.parse("10.128.0.0/9").address(16L * node), 28);
-        return new NodeGrant(
+        return TestPayloads.grant(
                 template.name(),
                 template.roles(),
                 template.site(),

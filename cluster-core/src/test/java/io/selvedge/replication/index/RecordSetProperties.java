@@ -159,7 +159,7 @@ class RecordSetProperties {
     }
 
     private static SignedRecord record(List<Integer> numbers) {
-        var payload = new Payload.Endpoint(List.of(), 500 + numbers.get(4), "userspace", 1);
+        var payload = new Payload.Endpoint(List.of(), 500 + numbers.get(4), 1);
         return TestKeys.signer(numbers.get(0))
                 .sign(
                         new Subject("beijing", "n" + numbers.get(1)),

@@ -22,6 +22,7 @@ import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.trust.View;
 import io.selvedge.testing.TestKeys;
+import io.selvedge.testing.TestPayloads;
 import io.selvedge.wire.GossipMessage;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -275,7 +276,7 @@ class AuthorityHandoverTest {
 
     private static Payload.NodeGrant grant(int number) {
         var template = TestRecords.grant(number);
-        return new Payload.NodeGrant(
+        return TestPayloads.grant(
                 template.name(),
                 template.roles(),
                 template.site(),

@@ -87,7 +87,10 @@ class ClusterFloodTest {
                 IntStream.range(2, 54)
                         .mapToObj(i ->
                                 new ServiceSpec.Pod(
-                                        null, "p".repeat(250), SUZHOU.pods(0).address(i), null))
+                                        null,
+                                        "p".repeat(250),
+                                        SUZHOU.pods(0).address(i),
+                                        ServiceSpec.PodAttributes.DEFAULT))
                         .toList();
         for (int i = 0; i < count; i++) {
             var export = ExportedService.of(ServiceSpec.tombstone("shop", "s" + sent++), pods);

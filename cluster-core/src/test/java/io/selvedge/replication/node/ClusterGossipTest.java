@@ -9,7 +9,6 @@ import static io.selvedge.testing.TestCluster.SUZHOU;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterMembership;
 import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.RecordType;
@@ -24,9 +23,11 @@ import io.selvedge.replication.trust.ClusterSetView;
 import io.selvedge.replication.trust.View;
 import io.selvedge.testing.TestCluster;
 import io.selvedge.testing.TestKeys;
+import io.selvedge.testing.TestPayloads;
 import io.selvedge.wire.GossipMessage;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -192,7 +193,7 @@ class ClusterGossipTest {
     void removedClusterLearnsOfItsRemovalAndCanJoinAgain() {
         var active = SUZHOU.admission("east");
         var removed =
-                new ClusterAdmission(
+                TestPayloads.admission(
                         active.name(),
                         active.root(),
                         active.podCidrs(),
@@ -367,7 +368,15 @@ class ClusterGossipTest {
     }
 
     private static SignedRecord membership(boolean active, long version) {
-        var membership = new ClusterMembership(HOST.name(), HOST.root().key(), active);
+        var membership =
+                new ClusterMembership(
+                        HOST.name(),
+                        HOST.root().key(),
+                        active,
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        0);
         return SUZHOU.authority()
                 .sign(
                         new Subject(SUZHOU.name(), "membership"),

@@ -274,7 +274,9 @@ final class ClusterSetNetwork {
     static ServiceSpec service(String namespace, String name, IpAddress endpoint) {
         return ExportedService.of(
                         ServiceSpec.tombstone(namespace, name),
-                        List.of(new ServiceSpec.Pod(null, name, endpoint, null)))
+                        List.of(
+                                new ServiceSpec.Pod(
+                                        null, name, endpoint, ServiceSpec.PodAttributes.DEFAULT)))
                 .spec();
     }
 

@@ -6,20 +6,12 @@ import static io.selvedge.replication.node.ClusterSetNetwork.HOST;
 import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import io.selvedge.model.Bytes;
 import io.selvedge.model.ExportedEdge;
-import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.RemoteEdgeTunnels;
-import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.service.ExportLimits;
 import io.selvedge.replication.trust.RemoteEdges;
-import io.selvedge.wire.MalformedRecord;
-import io.selvedge.wire.RecordCodec;
-import io.selvedge.wire.proto.ExportedServiceProto;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
@@ -34,13 +26,13 @@ class ExportedEdgeReplicationTest {
     private final ClusterSetNetwork network = new ClusterSetNetwork(GossipSettings.DEFAULT);
 
     @Test
-    void followsTheEdgeFromItsUpgradeToItsRevocation() {
+    void followsTheEdgeFromItsStartToItsRevocation() {
         network.join(HOST, "all");
         network.join(SHANGHAI, "all");
         var edge = network.edge(SHANGHAI);
         edge.on(new ReplicaInput.LocalRecordChanged(MAPPING));
         network.run(10);
-        assertThat(seen()).as("an edge of an earlier release").isNull();
+        assertThat(seen()).as("an edge that has not listed its tunnels").isNull();
 
         edge.on(new ReplicaInput.LocalRecordChanged(new RemoteEdgeTunnels(new TreeSet<>())));
         network.run(3);
@@ -58,21 +50,6 @@ class ExportedEdgeReplicationTest {
         connector.restart(List.of(SHANGHAI.revoke(SHANGHAI.signer(1).key())));
         network.run(10);
         assertThat(seen()).isEqualTo(described.withdrawn());
-    }
-
-    @Test
-    void earlierReleaseReadsTheRecordAsAValidDeletedService()
-            throws InvalidProtocolBufferException, MalformedRecord {
-        var edge = new ExportedEdge("default", "edge-1.shop", null, List.of(), 0, MAPPING);
-        var known =
-                ExportedServiceProto.parseFrom(RecordCodec.payload(edge).toArray()).toBuilder()
-                        .clearEdge()
-                        .build();
-        assertThat(RecordCodec.payload(edge.type(), Bytes.of(known.toByteArray())))
-                .isEqualTo(new ExportedService(ServiceSpec.tombstone("default", "selvedge-edge")));
-        assertThat(ExportLimits.violation(edge.placeholder(), SHANGHAI.admission())).isNull();
-        assertThat(ExportedEdge.subject("shanghai", "default", edge.name()).uid())
-                .matches("export:default/selvedge-edge#[.a-z0-9]{1,80}");
     }
 
     private @Nullable ExportedEdge seen() {

@@ -24,6 +24,7 @@ import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.trust.Rosters;
 import io.selvedge.testing.TestKeys;
+import io.selvedge.testing.TestPayloads;
 import io.selvedge.wire.GossipMessage;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -155,7 +156,7 @@ class GarbageRecordFinderTest {
                                 TestRecords.scope(2),
                                 new RecordVersion(1, 2),
                                 new Payload.Endpoint(
-                                        List.of(IpAddress.parse("10.99.7.7")), 4500, "x", 1)));
+                                        List.of(IpAddress.parse("10.99.7.7")), 4500, 1)));
         records.addAll(List.of(granted(AUTHORITY, 4, 1), endpoint(4, 1), revocation(AUTHORITY, 4)));
         records.addAll(List.of(granted(PLANT, 3, 1), revocation(PLANT, 3), roster(PLANT, 3, 2)));
         var digests = new ArrayList<Map<Scope, Bytes>>();
@@ -255,7 +256,7 @@ class GarbageRecordFinderTest {
                 TestRecords.scope(number),
                 TestRecords.node(number).uid(),
                 publication,
-                new Payload.NodeGrant(
+                TestPayloads.grant(
                         template.name(),
                         template.roles(),
                         template.site(),
@@ -276,8 +277,7 @@ class GarbageRecordFinderTest {
                         TestRecords.node(number),
                         TestRecords.scope(number),
                         new RecordVersion(1, version),
-                        new Payload.Endpoint(
-                                List.of(IpAddress.parse("10.99.3.3")), 500, "userspace", 1));
+                        new Payload.Endpoint(List.of(IpAddress.parse("10.99.3.3")), 500, 1));
     }
 
     private SignedRecord roster(Signer writer, int number, long publication, Bytes... live) {

@@ -210,7 +210,7 @@ class HostileMemberTest {
     @Test
     void cannotFillTheIkeDaemonOfAnEdgeWithKeys() {
         var scope = new Scope.OfExports(SUZHOU.name());
-        var subject = ExportedEdge.subject(SUZHOU.name(), "default", "edge1");
+        var subject = ExportedEdge.subject(SUZHOU.name(), "edge1");
         var loader = new ExportedEdgeLoader(SHANGHAI.subject(1));
         var stored = new RecordSet(_ -> null);
         var view = network.edge(SHANGHAI).replica.view();
@@ -219,7 +219,7 @@ class HostileMemberTest {
         for (int i = 0; i < 515; i++) {
             if (i < 514) {
                 var key = IkeKey.ofHex("%064x".formatted(i));
-                var edge = new ExportedEdge("default", "edge1", key, List.of(), 0, null);
+                var edge = new ExportedEdge("edge1", key, List.of(), 0, null);
                 var record =
                         SUZHOU.signer(0).sign(subject, scope, new RecordVersion(1, 1 + i), edge);
                 stored.merge(record);
@@ -235,10 +235,10 @@ class HostileMemberTest {
     private static SignedRecord edge(
             Signer writer, TestCluster cluster, String subject, String name) {
         return writer.sign(
-                ExportedEdge.subject(cluster.name(), "default", subject),
+                ExportedEdge.subject(cluster.name(), subject),
                 new Scope.OfExports(cluster.name()),
                 LATEST,
-                new ExportedEdge("default", name, null, List.of(), 0, null));
+                new ExportedEdge(name, null, List.of(), 0, null));
     }
 
     @Test

@@ -37,6 +37,7 @@ import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.trust.Rosters;
 import io.selvedge.testing.TestKeys;
+import io.selvedge.testing.TestPayloads;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -456,7 +457,7 @@ class PolicyReplicationTest {
     private SignedRecord grant(int number) {
         var template = TestRecords.grant(number);
         var grant =
-                new Payload.NodeGrant(
+                TestPayloads.grant(
                         template.name(),
                         template.roles(),
                         template.site(),

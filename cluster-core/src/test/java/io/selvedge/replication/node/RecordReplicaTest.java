@@ -34,6 +34,7 @@ import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.testing.TestKeys;
+import io.selvedge.testing.TestPayloads;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecord;
@@ -458,7 +459,7 @@ class RecordReplicaTest {
                 TestRecords.node(2),
                 TestRecords.scope(2),
                 new RecordVersion(1, sequence),
-                new Payload.Endpoint(List.of(MOVED), 500, "userspace", 1));
+                new Payload.Endpoint(List.of(MOVED), 500, 1));
     }
 
     private void receiveAnnouncement(SignedRecord record) {
@@ -485,7 +486,7 @@ class RecordReplicaTest {
                         TestRecords.node(1),
                         TestRecords.scope(1),
                         new RecordVersion(1, sequence),
-                        new Payload.Endpoint(List.of(MOVED), 500, "userspace", 1));
+                        new Payload.Endpoint(List.of(MOVED), 500, 1));
     }
 
     private void receiveRecord(int about, SignedRecord record) {
@@ -538,7 +539,7 @@ class RecordReplicaTest {
                 AUTHORITY,
                 TestRecords.scope(number),
                 "uid-" + number,
-                new Payload.NodeGrant(
+                TestPayloads.grant(
                         template.name(),
                         template.roles(),
                         number == 0 ? "cloud" : "plant",

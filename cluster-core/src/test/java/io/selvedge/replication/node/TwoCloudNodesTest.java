@@ -19,6 +19,7 @@ import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.testing.TestKeys;
+import io.selvedge.testing.TestPayloads;
 import io.selvedge.wire.GossipMessage;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -195,7 +196,7 @@ class TwoCloudNodesTest {
     private static SignedRecord grant(int node, int sequence) {
         var template = TestRecords.grant(node < 2 ? 0 : node, node, 0, node);
         var payload =
-                new Payload.NodeGrant(
+                TestPayloads.grant(
                         "node" + node,
                         node == 1
                                 ? new TreeSet<>(Set.of(Role.CONNECTOR, Role.AGENT))

@@ -88,7 +88,9 @@ class PolicyPackerTest {
     void disabledSnapshotHasNoBuckets() {
         var on = intent(List.of(allowing("a", "web")), List.of(pod(1, "web")));
         packer.pack(on, CLOUD);
-        var off = new PolicyIntent(false, false, on.policies(), on.namespaces(), on.podsByNode());
+        var off =
+                new PolicyIntent(
+                        false, false, on.policies(), on.namespaces(), on.podsByNode(), false);
 
         assertThat(packer.pack(off, CLOUD).buckets()).isEmpty();
         assertThat(packer.pack(off, CLOUD).index().enabled()).isFalse();

@@ -67,7 +67,12 @@ public final class PolicyRecordFixture {
         var byId = new TreeMap<String, NetworkPolicy>();
         policies.forEach(policy -> byId.put(policy.id(), policy));
         return new PolicyIntent(
-                true, false, byId, new TreeMap<>(), new TreeMap<>(Map.of("cloud", byId(pods))));
+                true,
+                false,
+                byId,
+                new TreeMap<>(),
+                new TreeMap<>(Map.of("cloud", byId(pods))),
+                false);
     }
 
     private static SortedMap<String, String> labels(String app) {

@@ -33,7 +33,7 @@ class SignedRecordTest {
     private static final Subject EDGE1 = new Subject("beijing", "edge1");
     private static final Scope FABRIC = new Scope.Fabric();
     private static final RecordVersion VERSION = new RecordVersion(0, 1);
-    private static final Payload ENDPOINT = new Payload.Endpoint(List.of(), 500, "userspace", 1);
+    private static final Payload ENDPOINT = new Payload.Endpoint(List.of(), 500, 1);
 
     private final RecordVerifier verifier = new RecordVerifier();
 
@@ -77,7 +77,7 @@ class SignedRecordTest {
 
     @Test
     void doesNotSignInvalidPayload() {
-        var outOfRange = new Payload.Endpoint(List.of(), 0, "userspace", 1);
+        var outOfRange = new Payload.Endpoint(List.of(), 0, 1);
         var crowd =
                 IntStream.range(0, 2_000)
                         .mapToObj(i -> new Subject("beijing", "node" + i))

@@ -62,14 +62,15 @@ class ExportReaderTest {
         var connector = SHANGHAI.signer(CONNECTOR);
         var forged =
                 pod(SHANGHAI, EDGE)
-                        .withTraits(
+                        .withAttributes(
                                 new ServiceSpec.PodAttributes(
                                         ServiceSpec.Condition.READY,
                                         "",
                                         "a.suzhou",
                                         List.of(),
                                         List.of(),
-                                        new TreeMap<>()));
+                                        new TreeMap<>(),
+                                        Collections.emptySortedSet()));
 
         assertRejected(export(SUZHOU.signer(CONNECTOR), SHANGHAI, till()), "not a connector");
         assertRejected(export(SHANGHAI.signer(EDGE), SHANGHAI, till()), "not a connector");
@@ -165,7 +166,10 @@ class ExportReaderTest {
                 IntStream.range(0, endpoints)
                         .mapToObj(each ->
                                 new ServiceSpec.Pod(
-                                        null, "pod-" + each, cluster.pods(EDGE).address(7), null))
+                                        null,
+                                        "pod-" + each,
+                                        cluster.pods(EDGE).address(7),
+                                        ServiceSpec.PodAttributes.DEFAULT))
                         .toList();
         var plain = service("shop", name, "10.96.0.6");
         var signer = cluster.signer(CONNECTOR);

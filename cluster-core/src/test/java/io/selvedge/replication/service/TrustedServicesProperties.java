@@ -76,7 +76,7 @@ class TrustedServicesProperties {
                                                 null,
                                                 "pod" + pod,
                                                 IpAddress.parse("10.0.0." + pod),
-                                                null))
+                                                ServiceSpec.PodAttributes.DEFAULT))
                                 .toList());
     }
 }

@@ -8,7 +8,6 @@ import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.ClusterAdmission;
@@ -26,6 +25,7 @@ import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.testing.TestCluster;
 import io.selvedge.testing.TestKeys;
+import io.selvedge.testing.TestPayloads;
 import io.selvedge.testing.TranslatedCluster;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -66,7 +66,7 @@ class ClusterSetViewTest {
     }
 
     private static ClusterAdmission changed(ClusterAdmission old, Cidr pods, boolean removed) {
-        return new ClusterAdmission(
+        return TestPayloads.admission(
                 old.name(),
                 old.root(),
                 new TreeSet<>(List.of(pods)),
@@ -220,7 +220,7 @@ class ClusterSetViewTest {
             var pods = new TreeSet<>(List.of(SUZHOU.podCidr(), cidr));
             store(
                     BEIJING.admit(
-                            new ClusterAdmission(
+                            TestPayloads.admission(
                                     old.name(),
                                     old.root(),
                                     pods,
@@ -272,7 +272,11 @@ class ClusterSetViewTest {
         var address = SUZHOU.pods(9).address(1);
         var cni = CloudNetwork.Cni.FLANNEL;
         var withHost =
-                new CloudNetwork(cni, new TreeSet<>(), new TreeMap<>(Map.of(address, address)));
+                new CloudNetwork(
+                        cni,
+                        new TreeSet<>(),
+                        new TreeMap<>(Map.of(address, address)),
+                        new TreeMap<>());
         var withApiServer =
                 new CloudNetwork(
                         cni, new TreeSet<>(), new TreeMap<>(), new TreeMap<>(Map.of(address, 443)));
@@ -294,7 +298,7 @@ class ClusterSetViewTest {
         var old = SUZHOU.admission();
         for (int i = 0; i < 1_030; i++) {
             var admission =
-                    new ClusterAdmission(
+                    TestPayloads.admission(
                             "a%04d".formatted(i),
                             old.root(),
                             new TreeSet<>(List.of(Cidr.parse("172.16.0.0/12").block(24, 2L * i))),
@@ -323,7 +327,7 @@ class ClusterSetViewTest {
                         List.of("all", "edge 1", "shop"),
                         List.of("all", "edge1", "Shop"))) {
             assertThatThrownBy(() ->
-                            new ClusterAdmission(
+                            TestPayloads.admission(
                                     old.name(),
                                     old.root(),
                                     old.podCidrs(),
@@ -354,7 +358,8 @@ class ClusterSetViewTest {
                         true,
                         new TreeSet<>(),
                         new TreeSet<>(allowed),
-                        new TreeSet<>(nodeCidrs)));
+                        new TreeSet<>(nodeCidrs),
+                        0));
     }
 
     private void storeSettings(long version, CloudNetwork cloud, FabricDns dns) {
@@ -368,7 +373,6 @@ class ClusterSetViewTest {
                         Cidr.parse("100.71.0.0/16"),
                         new TreeMap<>(),
                         1400,
-                        Bytes.EMPTY,
                         cloud,
                         ConnectorPorts.DEFAULT,
                         dns));
@@ -392,7 +396,7 @@ class ClusterSetViewTest {
             pods.add(Cidr.parse("172.20.%d.0/24".formatted(2 * count)));
             store(
                     BEIJING.admit(
-                            new ClusterAdmission(
+                            TestPayloads.admission(
                                     old.name(),
                                     old.root(),
                                     pods,

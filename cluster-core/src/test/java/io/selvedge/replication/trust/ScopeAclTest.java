@@ -14,6 +14,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.node.LanAnnouncementRecipients;
+import io.selvedge.testing.TestPayloads;
 import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -85,7 +86,7 @@ class ScopeAclTest {
 
     private static NodeGrant withoutCommunity(int node) {
         var template = TestRecords.grant(node);
-        return new NodeGrant(
+        return TestPayloads.grant(
                 template.name(),
                 template.roles(),
                 template.site(),

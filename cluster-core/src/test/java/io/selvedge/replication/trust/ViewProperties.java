@@ -181,7 +181,7 @@ class ViewProperties {
             }
             case 6, 7 -> {
                 var address = List.of(IpAddress.parse("10.99.%d.2".formatted(random.nextInt(9))));
-                var endpoint = new Payload.Endpoint(address, 500, "userspace", step);
+                var endpoint = new Payload.Endpoint(address, 500, step);
                 yield writtenBy(
                         key(random.nextInt(NODES)), node(node), scope(node), step, 0, endpoint);
             }

@@ -32,6 +32,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.trust.View.Trusted;
+import io.selvedge.testing.TestPayloads;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -209,7 +210,7 @@ class ViewTest {
     }
 
     private static NodeGrant withPods(NodeGrant template, String pods) {
-        return new NodeGrant(
+        return TestPayloads.grant(
                 template.name(),
                 template.roles(),
                 template.site(),
@@ -470,8 +471,7 @@ class ViewTest {
     }
 
     private static Payload.Endpoint endpoint(String... addresses) {
-        return new Payload.Endpoint(
-                Stream.of(addresses).map(IpAddress::parse).toList(), 500, "userspace", 1);
+        return new Payload.Endpoint(Stream.of(addresses).map(IpAddress::parse).toList(), 500, 1);
     }
 
     private static Payload observation(String address) {
@@ -495,7 +495,7 @@ class ViewTest {
 
     private static NodeGrant copy(
             NodeGrant grant, SortedSet<Role> roles, String site, SortedSet<Subject> backbone) {
-        return new NodeGrant(
+        return TestPayloads.grant(
                 grant.name(),
                 roles,
                 site,

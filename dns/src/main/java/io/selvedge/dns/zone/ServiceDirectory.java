@@ -89,7 +89,7 @@ final class ServiceDirectory {
 
     /** Returns the endpoint's hostname or, if it has none, its address written with dashes. */
     static String hostname(DnsRankedEndpoint endpoint) {
-        var own = endpoint.candidate().pod().traits().hostname();
+        var own = endpoint.candidate().pod().attributes().hostname();
         return own.isEmpty() ? dashed(endpoint.candidate().address()) : own;
     }
 

@@ -28,6 +28,7 @@ import io.selvedge.dns.message.Rcode;
 import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.Port;
 import io.selvedge.plan.service.ClusterSetFixture;
@@ -101,7 +102,12 @@ class ClusterSetDnsZoneTest {
 
     @Test
     void hasOneResolvableSrvRecordForEachPod() {
-        var unnamed = new Pod(null, "till-x", SUZHOU.pods(EDGE).address(8), null);
+        var unnamed =
+                new Pod(
+                        null,
+                        "till-x",
+                        SUZHOU.pods(EDGE).address(8),
+                        ServiceSpec.PodAttributes.DEFAULT);
         set.export(SUZHOU, exported(withPorts(headless(unnamed), TCP, UDP), 1));
         set.put(exported(withPorts(headless(pod(BEIJING, EDGE)), TCP, UDP), 2));
 

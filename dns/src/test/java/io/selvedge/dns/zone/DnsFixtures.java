@@ -4,6 +4,7 @@ package io.selvedge.dns.zone;
 
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Pod;
 import java.util.List;
@@ -45,7 +46,7 @@ public final class DnsFixtures {
                                         "",
                                         IpAddress.parse(
                                                 "172.16.%d.%d".formatted(i / 250, 1 + i % 250)),
-                                        null))
+                                        ServiceSpec.PodAttributes.DEFAULT))
                         .toList());
     }
 
@@ -60,6 +61,15 @@ public final class DnsFixtures {
                 ServiceSpec.Distribution.EVEN,
                 new TreeSet<>(pods),
                 new ServiceSpec.Options(
-                        new TreeMap<>(), List.of(), false, false, unready, target, true));
+                        new TreeMap<>(),
+                        List.of(),
+                        false,
+                        false,
+                        unready,
+                        target,
+                        true,
+                        false,
+                        ServiceExposure.NONE,
+                        null));
     }
 }

@@ -15,6 +15,7 @@ import io.selvedge.model.LocalPods.Claim;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.PeerLink;
 import io.selvedge.plan.service.ServiceFixture;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -160,7 +161,11 @@ class LocalDnsZonesTest {
                 DnsFixtures.service(
                         "till",
                         List.of(),
-                        new ServiceSpec.Pod(null, "", IpAddress.parse(address), null)));
+                        new ServiceSpec.Pod(
+                                null,
+                                "",
+                                IpAddress.parse(address),
+                                ServiceSpec.PodAttributes.DEFAULT)));
 
         assertThat(values(label + "." + TILL, DnsType.AAAA))
                 .containsExactly(IpAddress.parse(address).toString());
@@ -168,7 +173,13 @@ class LocalDnsZonesTest {
 
     private static ServiceSpec.PodAttributes hostname(String name) {
         return new ServiceSpec.PodAttributes(
-                ServiceSpec.Condition.READY, "", name, List.of(), List.of(), new TreeMap<>());
+                ServiceSpec.Condition.READY,
+                "",
+                name,
+                List.of(),
+                List.of(),
+                new TreeMap<>(),
+                Collections.emptySortedSet());
     }
 
     private DnsZoneAnswer ask(String name, int type) {

@@ -158,7 +158,7 @@ class AuditIT {
         var before = fabric.operations();
         restore();
         fabric.awaitStable();
-        assertThat(Await.until(LONG_TIMEOUT, () -> eventTypes("beijing").contains("epoch-begun")))
+        assertThat(Await.until(LONG_TIMEOUT, () -> eventTypes("beijing").contains("epoch-started")))
                 .as("%s", eventTypes("beijing"))
                 .isTrue();
         for (var edge : EDGES) {
@@ -370,7 +370,7 @@ class AuditIT {
      */
     private static long journaledReports(String node) {
         var events = eventTypes(node);
-        assertThat(events).doesNotContain("missed");
+        assertThat(events).doesNotContain("reports-lost");
         return events.stream().filter("reported"::equals).count();
     }
 

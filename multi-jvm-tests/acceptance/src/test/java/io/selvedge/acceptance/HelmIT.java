@@ -442,7 +442,7 @@ class HelmIT {
         sh("kubectl selvedge backup beijing.tar");
         runOnHost(
                 "cloud1",
-                "daemon=$(cat /var/lib/selvedge/node/charon/charon.pid); find /var/lib/selvedge/* /etc/selvedge/* -depth ! -name former-sysctls ! -name node -delete; kill -KILL $daemon");
+                "daemon=$(cat /var/lib/selvedge/node/charon/charon.pid); find /var/lib/selvedge/* /etc/selvedge/* -depth ! -name original-sysctls ! -name node -delete; kill -KILL $daemon");
         lab().process("cloud1").kill();
         await().atMost(TIMEOUT)
                 .until(() ->

@@ -279,7 +279,7 @@ class NetworkPolicyIT {
 
     /** Makes edge1 assign the addresses to a pod, by recording them as its previous addresses. */
     private static void reserve(List<String> addresses, String pod) {
-        var history = lab().files().resolve("nodes/edge1/cni/ipam/selvedge.former");
+        var history = lab().files().resolve("nodes/edge1/cni/ipam/selvedge.released");
         try {
             for (var address : addresses) {
                 Files.writeString(history.resolve(address), pod + "\n\n\n");

@@ -74,7 +74,8 @@ record ConnectionLoadGenerator(Lab lab, EdgeUnderTest edge) {
     }
 
     private ServiceSpec.Pod pod(String name) {
-        return new ServiceSpec.Pod(null, "", IpAddress.parse(lab.podAddress(name)), null);
+        return new ServiceSpec.Pod(
+                null, "", IpAddress.parse(lab.podAddress(name)), ServiceSpec.PodAttributes.DEFAULT);
     }
 
     private ServerSocket serve(String pod) {

@@ -197,7 +197,7 @@ final class SyntheticPolicies {
         pods.put(EDGE, new TreeMap<>(localPods));
         pods.put(PEER_EDGE, new TreeMap<>(Map.of(peer.id(), peer)));
         pods.put(CLOUD_NODE, new TreeMap<>(cloudPods));
-        return new PolicyIntent(true, true, policies, namespaces, pods);
+        return new PolicyIntent(true, true, policies, namespaces, pods, false);
     }
 
     private void putCloudPod(int number, IpAddress address) {

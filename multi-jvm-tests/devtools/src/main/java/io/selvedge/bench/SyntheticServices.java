@@ -62,7 +62,7 @@ record SyntheticServices(int size) {
                                         new Subject(cluster, new UUID(1, pod).toString()),
                                         podName(service, pod),
                                         IpAddress.parse(address(service, pod, generation)),
-                                        null))
+                                        ServiceSpec.PodAttributes.DEFAULT))
                         .toList());
     }
 

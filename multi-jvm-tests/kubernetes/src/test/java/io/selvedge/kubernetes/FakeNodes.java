@@ -19,6 +19,7 @@ import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.testing.TestPayloads;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -132,7 +133,7 @@ final class FakeNodes implements Operator.Host {
 
     private static NodeGrant grant(String node) {
         var pods = Cidr.parse("10.245.%s.0/24".formatted(node.replaceAll("\\D", "")));
-        return new NodeGrant(
+        return TestPayloads.grant(
                 node,
                 new TreeSet<>(),
                 "",

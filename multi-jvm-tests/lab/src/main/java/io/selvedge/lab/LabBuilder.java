@@ -160,7 +160,7 @@ final class LabBuilder {
         var labFile = manifests.labFile();
         LabManifests.copy(labFile, paths.labDocument());
         manifests.copyInto(paths.intent(), List.of(labFile));
-        var fabric = OfflineLabEnroller.enrol(paths, topology);
+        var fabric = OfflineLabEnroller.enroll(paths, topology);
         var labNodes = new TreeSet<>(topology.nodeNames());
         if (!labNodes.equals(fabric.members().keySet())) {
             throw new LabException(

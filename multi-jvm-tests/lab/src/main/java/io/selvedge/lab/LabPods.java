@@ -132,7 +132,7 @@ options ndots:5
                 "sh",
                 "-c",
                 "rm -f $(grep -lsxF -- \"$1\" \"$0\"/*)",
-                paths.addressLeases(pod.node()).resolve("selvedge.former").toString(),
+                paths.addressLeases(pod.node()).resolve("selvedge.released").toString(),
                 pod.id());
     }
 

@@ -34,7 +34,7 @@ public final class NodeStatusClient {
             if (text.isBlank()) {
                 throw new IOException("the node sent an empty status response");
             }
-            return NodeStatusReply.of(JSON.std.mapFrom(LegacyStatusConverter.translate(text)));
+            return NodeStatusReply.of(JSON.std.mapFrom(text));
         } catch (ClosedByInterruptException interrupted) {
             throw new LabException("interrupted", interrupted);
         }

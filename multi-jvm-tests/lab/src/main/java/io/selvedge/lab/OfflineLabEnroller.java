@@ -40,7 +40,7 @@ final class OfflineLabEnroller {
      *
      * @throws LabException if the manifests are invalid
      */
-    static LabFabric enrol(LabPaths paths, LabTopology topology) {
+    static LabFabric enroll(LabPaths paths, LabTopology topology) {
         var intent = intent(paths);
         var authorityNode = authorityNode(intent);
         var random = new SecureRandom();

@@ -62,7 +62,7 @@ final class HistoryCommand implements Callable<Integer> {
             paramLabel = "KIND",
             description =
                     "Kind of object, if the name is ambiguous: node, tunnel,"
-                            + " service, community, cluster, membership or policy.")
+                            + " service, community, fabric, membership or policy.")
     private @Nullable String kind;
 
     @Option(

@@ -20,12 +20,18 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle.Authority;
+import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
@@ -107,7 +113,7 @@ class AuthorityCommandTest {
         var again = directory.resolve("again.jsonl");
         run(ExitCode.DONE, "export", "second", again);
         assertThat(Files.readString(again))
-                .contains("\"event\":\"address-given\"")
+                .contains("\"type\":\"FabricEvent.AddressAllocated\"")
                 .doesNotContain("PRIVATE", "sealed");
     }
 
@@ -124,7 +130,12 @@ class AuthorityCommandTest {
                                 new Subject(CLUSTER, "key:" + key.hex()),
                                 new Scope.Fabric(),
                                 new RecordVersion(1, 1_000),
-                                Revocation.ofNode(key, "edge3", null)));
+                                Revocation.ofNode(
+                                        key,
+                                        new Revocation.Holder(
+                                                new Subject(CLUSTER, "uid-3"),
+                                                "edge3",
+                                                IpAddress.parse("100.64.200.3")))));
         store("connector-later", stored);
 
         rebuild("first", "connector-later");
@@ -160,7 +171,7 @@ class AuthorityCommandTest {
         run(ExitCode.FAILED, "import", "empty", directory.resolve("first/authority.key"));
         assertRejected("authority.key is corrupt at line 1");
         var text = Files.readString(file);
-        Files.writeString(file, text.replaceFirst("address-given", "address-taken"));
+        Files.writeString(file, text.replaceFirst("AddressAllocated", "AddressReleased"));
         run(ExitCode.FAILED, "import", "empty", file);
         assertRejected("is corrupt");
         Files.writeString(file, text);
@@ -317,7 +328,10 @@ class AuthorityCommandTest {
                             "",
                             "",
                             cidrs("10.244.%d.0/24".formatted(number++)),
-                            List.of()));
+                            List.of(),
+                            new TreeSet<>(),
+                            CloudToEdgePolicy.PODS_ONLY,
+                            0));
             var ike = IkeKeys.generate(RANDOM).ikeKey();
             keys.put(name, new NodeKeys(keysOf(name).recordKey(), ike));
         }
@@ -325,8 +339,25 @@ class AuthorityCommandTest {
         connectors.put("cloud1", List.of(IpAddress.parse("192.0.2.1")));
         var fabric =
                 new FabricIntent(
-                        CLUSTER, cidrs("10.244.0.0/16"), cidrs("10.96.0.0/16"), connectors);
-        var router = new IntentRouter(new Intent(fabric, desiredNodes, new TreeMap<>()), keys);
+                        CLUSTER,
+                        cidrs("10.244.0.0/16"),
+                        cidrs("10.96.0.0/16"),
+                        connectors,
+                        new TreeSet<>(),
+                        null,
+                        CloudNetwork.NONE,
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT);
+        var router =
+                new IntentRouter(
+                        new Intent(
+                                fabric,
+                                desiredNodes,
+                                new TreeMap<>(),
+                                new TreeMap<>(),
+                                ClusterSetIntent.NONE,
+                                PolicyIntent.EMPTY),
+                        keys);
         var host = new InMemoryAuthority(CLUSTER, signer(authority), RANDOM);
         router.fabricCommands(FabricMemberIndex.EMPTY, cidrs(), Bytes.of(new byte[32]))
                 .outgoing()
@@ -334,7 +365,8 @@ class AuthorityCommandTest {
         host.settle();
         router.route(host.directory().orElseThrow()).outgoing().forEach(host::send);
         host.settle();
-        assertThat(host.directory().orElseThrow().mandate()).isEqualTo(new IntentVersion(1, 1));
+        assertThat(host.directory().orElseThrow().intentVersion())
+                .isEqualTo(new IntentVersion(1, 1));
         return host.history().stream().flatMap(each -> published(each.event()).stream()).toList();
     }
 

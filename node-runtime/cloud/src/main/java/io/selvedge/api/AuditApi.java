@@ -276,7 +276,7 @@ public final class AuditApi {
                 .orElseThrow(() ->
                         new IllegalArgumentException(
                                 ("unknown kind '%s': use node, tunnel, service,"
-                                                + " community, cluster, membership or policy")
+                                                + " community, fabric, membership or policy")
                                         .formatted(text)));
     }
 }

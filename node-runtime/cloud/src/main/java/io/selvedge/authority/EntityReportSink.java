@@ -26,8 +26,10 @@ public record EntityReportSink(EntityClient entities, InstantSource clock) imple
     public CompletionStage<ReportAck> submit(Subject node, ReportMessage.FromNode message) {
         var command =
                 switch (message) {
-                    case ReportMessage.Hello hello -> new NodeCommand.Open(hello, clock.instant());
-                    case ReportMessage.Batch batch -> new NodeCommand.Take(batch, clock.instant());
+                    case ReportMessage.Hello hello ->
+                            new NodeCommand.OpenReportEpoch(hello, clock.instant());
+                    case ReportMessage.Batch batch ->
+                            new NodeCommand.AcceptReports(batch, clock.instant());
                 };
         return entities.send(new CommandEnvelope(node.toString(), command))
                 .thenApply(outcome ->

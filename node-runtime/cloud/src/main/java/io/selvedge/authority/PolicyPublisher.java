@@ -13,8 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Publishes the records of network policies, and retries with a backoff. A failure does not fail
- * the reconciliation, because the entities for policies do not respond while the oldest cloud node
- * runs a release without them. Not thread-safe.
+ * the reconciliation, so that it does not delay the other records. Not thread-safe.
  */
 final class PolicyPublisher {
     private static final Logger LOG = LoggerFactory.getLogger(PolicyPublisher.class);
@@ -71,8 +70,7 @@ final class PolicyPublisher {
             problems =
                     Set.of(
                             "network policies are not published because the authority does not"
-                                    + " respond; check its journal, and that all cloud nodes run"
-                                    + " this release");
+                                    + " respond; check its journal");
             lossCheck.invalidate();
             suspendedUntil = uptimeMillis.getAsLong() + backoff.pause().toMillis();
             due = suspendedUntil;

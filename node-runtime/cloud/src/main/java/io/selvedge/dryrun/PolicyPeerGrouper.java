@@ -82,7 +82,7 @@ final class PolicyPeerGrouper {
         this.before = before;
         this.after = proposed.policies();
         this.clusterCidrs = proposed.fabric().clusterCidrs();
-        this.cloud = Objects.requireNonNullElse(proposed.fabric().cloud(), CloudNetwork.NONE);
+        this.cloud = proposed.fabric().cloud();
         this.grants = grants;
         for (var policy : policies().toList()) {
             selectors(policy).forEach(selector -> selectors.add(selector.pods()));

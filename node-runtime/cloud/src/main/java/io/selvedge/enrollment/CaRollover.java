@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public record CaRollover(AuthorityDirectory authority) {
     private static final String NEXT_KEY = "next.key";
     private static final String NEXT_CERTIFICATE = "next.crt";
-    private static final String PREVIOUS_CERTIFICATE = "former.crt";
+    private static final String PREVIOUS_CERTIFICATE = "previous.crt";
 
     /** The steps of a rollover, in order. */
     public enum Step {

@@ -260,7 +260,8 @@ public record ClusterJoin(NodeEnrollment enrollment, InstantSource clock) {
                                         true,
                                         new TreeSet<>(),
                                         intent.remoteCidrs(),
-                                        intent.nodeCidrs())));
+                                        intent.nodeCidrs(),
+                                        0)));
         var clusterSet = AuthorityRecords.view(all, authority.root()).clusterSet();
         if (!ClusterJoinRegistrar.admits(clusterSet, token.cluster(), authority.root())) {
             throw new IOException(

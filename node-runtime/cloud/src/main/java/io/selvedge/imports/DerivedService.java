@@ -51,6 +51,6 @@ public record DerivedService(
                 affinitySeconds,
                 ServiceSpec.Distribution.EVEN,
                 new TreeSet<>(),
-                null);
+                ServiceSpec.Options.DEFAULT);
     }
 }

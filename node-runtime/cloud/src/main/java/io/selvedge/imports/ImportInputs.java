@@ -218,7 +218,7 @@ final class ImportInputs {
     }
 
     static boolean isServing(GlobalService.ClusterEndpoint endpoint) {
-        return endpoint.isReady() || endpoint.exporter().spec().options().unreadyServe();
+        return endpoint.isReady() || endpoint.exporter().spec().options().publishNotReady();
     }
 
     /**

@@ -344,6 +344,6 @@ public final class ImportPlanner {
 
     private static ServiceSpec.Pod pod(EndpointCandidate endpoint) {
         return new ServiceSpec.Pod(
-                null, endpoint.pod().name(), endpoint.address(), endpoint.pod().more());
+                null, endpoint.pod().name(), endpoint.address(), endpoint.pod().attributes());
     }
 }

@@ -178,7 +178,7 @@ record ServiceImportPlanner(
                             new Endpoint(
                                     each.exporter().cluster(),
                                     each.address(),
-                                    each.pod().traits().hostname(),
+                                    each.pod().attributes().hostname(),
                                     each.exporter().isRemote()
                                             ? Location.UNKNOWN
                                             : locations.getOrDefault(
@@ -196,7 +196,7 @@ record ServiceImportPlanner(
         for (var each : working) {
             var node = each.pod().node();
             var grant = node == null ? null : inputs.facts.view().grant(node);
-            var zone = each.pod().traits().zone();
+            var zone = each.pod().attributes().zone();
             locations.put(
                     each.address(),
                     grant == null

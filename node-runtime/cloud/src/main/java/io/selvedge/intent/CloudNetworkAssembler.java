@@ -102,7 +102,7 @@ final class CloudNetworkAssembler {
             var address = pod.address();
             if (address != null
                     && !contains(overlay, address)
-                    && pod.traits().condition() == ServiceSpec.Condition.READY
+                    && pod.attributes().condition() == ServiceSpec.Condition.READY
                     && port.protocol().equals("TCP")
                     && pod.target(port) != 0
                     && servers.size() < MAX_API_SERVERS) {

@@ -217,7 +217,7 @@ final class IncrementalAssembly {
      */
     private boolean affectsOthers(DeclaredObject object) {
         return object instanceof OfService service
-                && (service.spec().options().exposure() != null
+                && (service.spec().hasExposure()
                         || !service.spec().clusterIps().stream()
                                 .allMatch(new FabricCidrCheck(fabric())::isInServiceCidr));
     }
@@ -274,7 +274,7 @@ final class IncrementalAssembly {
     /** Reuses the {@link ServiceExposureCheck} of a Service, which its endpoints do not affect. */
     private ServiceIntent withCheckedExposure(String id, ServiceIntent service) {
         var checked = withoutPolicies.intent().services().get(id);
-        return checked == null || service.spec().options().exposure() == null
+        return checked == null || !service.spec().hasExposure()
                 ? service
                 : new ServiceIntent(
                         service.spec().withExposure(checked.spec().exposure()),

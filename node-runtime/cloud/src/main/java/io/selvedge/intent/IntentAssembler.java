@@ -18,6 +18,7 @@ import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.MemoizingCache;
+import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.Role;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -367,7 +368,8 @@ public final class IntentAssembler {
                         nodes,
                         communities,
                         services,
-                        clusterSet),
+                        clusterSet,
+                        PolicyIntent.EMPTY),
                 objects.errors(),
                 objects.toLastGood());
     }

@@ -32,7 +32,8 @@ record LanDeviceDetector(Collection<Cidr> clusterCidrs, Function<String, @Nullab
                             var flagged = changed.computeIfAbsent(node, _ -> new TreeSet<>(pods));
                             flagged.remove(pod);
                             flagged.add(
-                                    pod.withTraits(pod.traits().withFlag(EndpointFlag.LAN_DEVICE)));
+                                    pod.withAttributes(
+                                            pod.attributes().withFlag(EndpointFlag.LAN_DEVICE)));
                         }
                     }
                 });

@@ -171,7 +171,7 @@ final class PolicyAssembler {
                         || (read.isDenied(IntentKind.POLICY) && policies.isEmpty());
         return wasNeverListed
                 ? PolicyIntent.UNKNOWN
-                : new PolicyIntent(true, isKubernetes, policies, namespaces, podsByNode);
+                : new PolicyIntent(true, isKubernetes, policies, namespaces, podsByNode, false);
     }
 
     private void reportTooLarge(DeclaredObject declared) {

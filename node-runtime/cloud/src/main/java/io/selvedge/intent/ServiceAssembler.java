@@ -113,7 +113,7 @@ final class ServiceAssembler {
                     .forEach((node, all) ->
                             all.forEach(pod ->
                                     pods.computeIfAbsent(node, _ -> new TreeSet<>())
-                                            .add(withTraits(pod, node, targets, prefers))));
+                                            .add(withAttributes(pod, node, targets, prefers))));
         }
         if (ports.size() > MANY_PORTS) {
             pods.replaceAll((_, all) -> compact(all, ports));
@@ -146,7 +146,7 @@ final class ServiceAssembler {
     }
 
     private static Pod withTargets(Pod pod, SortedMap<String, Integer> targets) {
-        return new Pod(null, pod.name(), pod.address(), pod.traits().withTargets(targets));
+        return new Pod(null, pod.name(), pod.address(), pod.attributes().withTargets(targets));
     }
 
     /**
@@ -170,28 +170,29 @@ final class ServiceAssembler {
      * Adds target port overrides and topology hints to a pod. The EndpointSlice controller normally
      * sets the hints, but no such controller runs when the manifests come from a directory.
      */
-    private Pod withTraits(
+    private Pod withAttributes(
             Pod pod, String node, SortedMap<String, Integer> targets, TopologyLevel prefers) {
         if (targets.isEmpty() && prefers == TopologyLevel.ALL) {
             return pod;
         }
-        var traits = pod.traits().withTargets(targets);
+        var attributes = pod.attributes().withTargets(targets);
         if (prefers != TopologyLevel.ALL) {
-            var zone = traits.zone().isEmpty() ? zones.apply(node) : traits.zone();
-            traits =
-                    traits.withHints(
+            var zone = attributes.zone().isEmpty() ? zones.apply(node) : attributes.zone();
+            attributes =
+                    attributes.withHints(
                             prefers == TopologyLevel.NODE && !node.isEmpty()
                                     ? List.of(node)
                                     : List.of(),
                             zone.isEmpty() ? List.of() : List.of(zone));
         }
-        return new Pod(null, pod.name(), pod.address(), traits);
+        return new Pod(null, pod.name(), pod.address(), attributes);
     }
 
     private static boolean hasHints(OfEndpoints slice) {
         return slice.podsByNode().values().stream()
                 .flatMap(Set::stream)
-                .map(Pod::traits)
-                .anyMatch(traits -> !traits.forNodes().isEmpty() || !traits.forZones().isEmpty());
+                .map(Pod::attributes)
+                .anyMatch(attributes ->
+                        !attributes.forNodes().isEmpty() || !attributes.forZones().isEmpty());
     }
 }

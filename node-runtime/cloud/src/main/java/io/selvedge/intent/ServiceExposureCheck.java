@@ -117,8 +117,7 @@ final class ServiceExposureCheck {
         var checks =
                 services.values().stream()
                         .filter(each ->
-                                each.spec().options().exposure() != null
-                                        && !each.spec().options().otherProxy())
+                                each.spec().hasExposure() && !each.spec().options().otherProxy())
                         .map(OneService::new)
                         .toList();
         checks.forEach(OneService::checkLoadBalancerIps);

@@ -39,7 +39,7 @@ final class ServiceSizeLimit {
         var kept = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
         long elements = 0;
         for (var each :
-                pods.sorted(Comparator.comparing(pod -> pod.getValue().traits().condition()))
+                pods.sorted(Comparator.comparing(pod -> pod.getValue().attributes().condition()))
                         .toList()) {
             for (var port : spec.ports()) {
                 if (each.getValue().target(port) != 0) {

@@ -28,7 +28,7 @@ public final class SampleAuditHistory {
     public static final Instant START = Instant.parse("2026-11-22T10:00:00Z");
     public static final Instant END = START.plusSeconds(600);
     private static final ReportCause CAUSE =
-            new ReportCause("planned", List.of("Community beijing/community:line@1.3"));
+            ReportCause.of("planned", List.of("Community beijing/community:line@1.3"));
 
     private final MemoryAuditTrail trail = new MemoryAuditTrail();
 
@@ -138,10 +138,10 @@ public final class SampleAuditHistory {
         var levels = List.of(HealthChange.Level.DOWN, HealthChange.Level.HEALTHY);
         for (int i = 0; i < levels.size(); i++) {
             var level = levels.get(i);
-            var own = new AuditFactChange("health", new AuditFact.Problem(cause, level, null));
+            var own = new AuditFactChange("health", new AuditFact.Health(cause, level, null));
             var end =
                     new AuditFactChange(
-                            "health " + node.id(), new AuditFact.Problem(cause, level, node.id()));
+                            "health " + node.id(), new AuditFact.Health(cause, level, node.id()));
             long second = 240 + 60L * i;
             trail.record(
                     List.of(
@@ -166,7 +166,7 @@ public final class SampleAuditHistory {
                         List.of("10.244.0.0/16"),
                         List.of("10.96.0.0/16"),
                         List.of("cloud1"));
-        return named(EntityKind.CLUSTER, "beijing", fact);
+        return named(EntityKind.FABRIC, "beijing", fact);
     }
 
     private static AuditEvent node(int number, String site) {
@@ -208,7 +208,7 @@ public final class SampleAuditHistory {
                 event,
                 description,
                 new AuditFactChange(
-                        reporter, new AuditFact.TunnelEnd(reporter, health, description)),
+                        reporter, new AuditFact.TunnelEnd(reporter, health, description, false)),
                 null);
     }
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.authority.InMemoryAuthority.Faults;
 import io.selvedge.actors.command.NodeCommand;
+import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.command.TunnelId;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
@@ -14,7 +15,6 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.node.NodeState;
-import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.model.Report;
 import io.selvedge.model.Subject;
 import io.selvedge.node.report.InMemoryReportSink;
@@ -60,8 +60,10 @@ final class CrashingEntities implements InspectableReportSink, ReportSink {
     public CompletionStage<ReportAck> submit(Subject node, ReportMessage.FromNode message) {
         var command =
                 switch (message) {
-                    case ReportMessage.Hello hello -> new NodeCommand.Open(hello, Instant.EPOCH);
-                    case ReportMessage.Batch batch -> new NodeCommand.Take(batch, Instant.EPOCH);
+                    case ReportMessage.Hello hello ->
+                            new NodeCommand.OpenReportEpoch(hello, Instant.EPOCH);
+                    case ReportMessage.Batch batch ->
+                            new NodeCommand.AcceptReports(batch, Instant.EPOCH);
                 };
         var envelope = new CommandEnvelope(node.toString(), command);
         authority.send(envelope);
@@ -101,12 +103,12 @@ final class CrashingEntities implements InspectableReportSink, ReportSink {
                         .stream()
                         .filter(event ->
                                 event instanceof NodeEvent.Reported reported
-                                        && reported.what().report() instanceof Report.Tunnel)
+                                        && reported.timestamped().report() instanceof Report.Tunnel)
                         .map(event -> ((NodeEvent.Reported) event).id())
                         .toList();
         var tunnel = new EntityId(EntityKind.TUNNEL, TunnelId.of(node, peer).toString());
         assertThat(journals.getOrDefault(tunnel, List.of()))
-                .extracting(event -> ((TunnelEvent) event).account().report())
+                .extracting(event -> ((TunnelEvent) event).origin().report())
                 .containsExactlyElementsOf(reportIds);
     }
 }

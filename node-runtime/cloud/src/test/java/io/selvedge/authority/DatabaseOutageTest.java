@@ -5,8 +5,8 @@ package io.selvedge.authority;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.api.SampleAuditHistory;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.membership.AkkaClusterManager;
@@ -16,8 +16,8 @@ import io.selvedge.membership.TlsStores;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
+import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.Stage;
-import io.selvedge.model.Report.Way;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
@@ -174,7 +174,7 @@ class DatabaseOutageTest {
                     .hasSizeGreaterThanOrEqualTo((int) edge.journaled)
                     .isEqualTo(LongStream.rangeClosed(1, numbers.size()).boxed().toList());
             assertThat(tunnels)
-                    .extracting(TunnelEvent::account)
+                    .extracting(TunnelEvent::origin)
                     .filteredOn(tunnelReport -> tunnelReport.reporter().equals(edge.node))
                     .extracting(tunnelReport -> tunnelReport.report().number())
                     .as("tunnel reports of %s", edge.node)
@@ -224,7 +224,7 @@ class DatabaseOutageTest {
             var cause = ReportCause.of("no " + number);
             var report =
                     number % BATCH == 0
-                            ? new Report.Tunnel(PEER, Stage.RELAYED, Way.RELAY, cause)
+                            ? new Report.Tunnel(PEER, Stage.RELAYED, PathKind.RELAY, cause)
                             : new Report.Started(cause);
             return new TimestampedReport(Instant.EPOCH, new HybridTimestamp(number, 0), report);
         }

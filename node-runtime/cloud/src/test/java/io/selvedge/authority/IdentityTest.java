@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.authority.files.OfflineRootKey;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.model.AuthorityConstraints;
-import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
@@ -18,6 +17,7 @@ import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.testing.TestPayloads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -79,7 +79,7 @@ class IdentityTest {
         var subject = SmallFabric.subject(1);
         var template = new SmallFabric("127.71.0.0/16", 1).identity(1, enrollment).grant();
         var grant =
-                new NodeGrant(
+                TestPayloads.grant(
                         template.name(),
                         template.roles(),
                         template.site(),

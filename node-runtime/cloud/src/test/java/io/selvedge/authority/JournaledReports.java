@@ -17,7 +17,7 @@ final class JournaledReports {
         return switch (event) {
             case NodeEvent.Reported(var id, var what, _) ->
                     Optional.of(new InMemoryReportSink.Entry(node, id.epoch(), id.number(), what));
-            case NodeEvent.Missed(var first, var last, _, _, _) ->
+            case NodeEvent.ReportsLost(var first, var last, _, _, _) ->
                     Optional.of(
                             new InMemoryReportSink.SequenceGap(
                                     node,

@@ -4,12 +4,12 @@ package io.selvedge.authority;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.actors.tunnel.TunnelEvent;
 import io.selvedge.disk.InMemoryFileStorage;
 import io.selvedge.model.Report;
+import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.Stage;
-import io.selvedge.model.Report.Way;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.node.report.InMemoryReportSink;
@@ -84,9 +84,8 @@ class JournaledReportsTest {
                 .containsExactlyElementsOf(all);
         assertThat(journaled(entities, edge)).noneMatch(Report.Gap.class::isInstance);
         assertThat(entities.tunnels())
-                .extracting(TunnelEvent::account)
-                .filteredOn(tunnelReport -> tunnelReport.reporter().equals(edge))
-                .extracting(tunnelReport -> tunnelReport.cause())
+                .filteredOn(event -> event.origin().reporter().equals(edge))
+                .extracting(event -> ((TunnelEvent.StageChanged) event).cause())
                 .containsExactlyElementsOf(
                         all.stream()
                                 .filter(Report.Tunnel.class::isInstance)
@@ -123,7 +122,7 @@ class JournaledReportsTest {
     private static List<Report> journaled(JournaledEntities entities, Subject edge) {
         return entities.journal().stream()
                 .filter(each -> each.node().equals(edge))
-                .map(each -> ((InMemoryReportSink.Entry) each).what().report())
+                .map(each -> ((InMemoryReportSink.Entry) each).timestamped().report())
                 .toList();
     }
 
@@ -142,7 +141,7 @@ class JournaledReportsTest {
                     var cause = ReportCause.of("no " + number);
                     return number % 2 == 0
                             ? new Report.Started(cause)
-                            : new Report.Tunnel(PEER, Stage.RELAYED, Way.RELAY, cause);
+                            : new Report.Tunnel(PEER, Stage.RELAYED, PathKind.RELAY, cause);
                 })
                 .toList();
     }

@@ -61,7 +61,7 @@ class RecordBatcherTest {
     private static List<SignedRecord> records(int count) {
         var keys = RecordKeyPair.generate(new SecureRandom());
         var signer = new RecordSigner(keys.privateKey(), keys.recordKey());
-        var endpoint = new Payload.Endpoint(List.of(), 500, "userspace", 1);
+        var endpoint = new Payload.Endpoint(List.of(), 500, 1);
         return IntStream.rangeClosed(1, count)
                 .mapToObj(i ->
                         signer.sign(

@@ -18,6 +18,7 @@ import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.api.AuditApi;
 import io.selvedge.api.LiveFabricStatus;
 import io.selvedge.model.HealthChange;
+import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Role;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
@@ -125,7 +126,9 @@ final class ConsoleFixture implements AutoCloseable {
 
     void health(int node, HealthChange.Level level, String cause, double minute)
             throws SQLException {
-        write(events.nodeReport(node, new HealthChange(level, 0, cause).toNodeReport(), minute));
+        write(
+                events.nodeReport(
+                        node, new Report.Health(null, new HealthChange(level, 0, cause)), minute));
     }
 
     private void write(AuditEvent event) throws SQLException {

@@ -16,6 +16,10 @@ import io.selvedge.dryrun.DryRunResult.TunnelChange;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.FabricIntent;
@@ -283,7 +287,8 @@ class DryRunTest {
     @Test
     void predictsEffectOnUndeclaredPods() throws Exception {
         var policies = new TreeMap<>(Map.of("shop/db", dbPolicy(WEB)));
-        var proposed = new PolicyIntent(true, false, policies, new TreeMap<>(), new TreeMap<>());
+        var proposed =
+                new PolicyIntent(true, false, policies, new TreeMap<>(), new TreeMap<>(), false);
 
         assertThat(connections(intent(), intent().withPolicies(proposed)))
                 .contains(
@@ -303,7 +308,8 @@ class DryRunTest {
                                         true,
                                         isolated.policies().policies(),
                                         isolated.policies().namespaces(),
-                                        pods));
+                                        pods,
+                                        false));
 
         var diff =
                 PolicyDiffCalculator.compare(
@@ -321,7 +327,7 @@ class DryRunTest {
         var isolated = shop("web", dbPolicy(WEB)).policies();
         var pods = new TreeMap<>(isolated.podsByNode());
         pods.put("outside-fabric", Objects.requireNonNull(pods.remove("n2")));
-        var current = new PolicyIntent(true, true, isolated.policies(), SHOP, pods);
+        var current = new PolicyIntent(true, true, isolated.policies(), SHOP, pods, false);
         var proposed = withCloud(CloudNetwork.Cni.CALICO).withPolicies(PolicyIntent.DISABLED);
         var view = View.of(SignedRecords.decoded(records()), root.key());
 
@@ -339,9 +345,16 @@ class DryRunTest {
                         old.connectors(),
                         old.podPools(),
                         null,
-                        new CloudNetwork(cni, new TreeSet<>(), new TreeMap<>()),
-                        null);
-        return new Intent(fabric, nodes, communities);
+                        new CloudNetwork(cni, new TreeSet<>(), new TreeMap<>(), new TreeMap<>()),
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT);
+        return new Intent(
+                fabric,
+                nodes,
+                communities,
+                new TreeMap<>(),
+                ClusterSetIntent.NONE,
+                PolicyIntent.EMPTY);
     }
 
     @Test
@@ -358,9 +371,11 @@ class DryRunTest {
             policies.put(policy.id(), policy);
         }
         var byNode = new TreeMap<String, SortedMap<String, PodIdentity>>(Map.of("n1", pods));
-        var before = intent().withPolicies(new PolicyIntent(true, true, policies, SHOP, byNode));
+        var before =
+                intent().withPolicies(new PolicyIntent(true, true, policies, SHOP, byNode, false));
         policies.put("shop/a0", policy("a0", new NetworkPolicy.Peer.Pods(app("a2"))));
-        var after = intent().withPolicies(new PolicyIntent(true, true, policies, SHOP, byNode));
+        var after =
+                intent().withPolicies(new PolicyIntent(true, true, policies, SHOP, byNode, false));
 
         assertThat(connections(before, after))
                 .containsExactly(
@@ -398,7 +413,7 @@ class DryRunTest {
                         byNode.computeIfAbsent(node, _ -> new TreeMap<>()).put(pod.id(), pod));
         var remote = new PodIdentity("shop", "remote", "", new TreeMap<>(), List.of(), List.of());
         byNode.put("n3", new TreeMap<>(Map.of(remote.id(), remote)));
-        return intent().withPolicies(new PolicyIntent(true, true, byId, SHOP, byNode));
+        return intent().withPolicies(new PolicyIntent(true, true, byId, SHOP, byNode, false));
     }
 
     private static PodIdentity pod(String name, String app) {
@@ -475,7 +490,10 @@ class DryRunTest {
                             "",
                             "",
                             new TreeSet<>(List.of(pods)),
-                            List.of()));
+                            List.of(),
+                            new TreeSet<>(),
+                            CloudToEdgePolicy.PODS_ONLY,
+                            0));
         }
     }
 
@@ -495,9 +513,17 @@ class DryRunTest {
                         CLUSTER,
                         new TreeSet<>(List.of(Cidr.parse("10.0.0.0/14"))),
                         new TreeSet<>(List.of(Cidr.parse("10.96.0.0/16"))),
-                        connectors),
+                        connectors,
+                        new TreeSet<>(),
+                        null,
+                        CloudNetwork.NONE,
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT),
                 nodes,
-                communities);
+                communities,
+                new TreeMap<>(),
+                ClusterSetIntent.NONE,
+                PolicyIntent.EMPTY);
     }
 
     private static RecordSigner signer() {

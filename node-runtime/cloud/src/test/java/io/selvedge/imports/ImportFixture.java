@@ -15,9 +15,9 @@ import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.LocalPods;
-import io.selvedge.model.Payload;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.Fabrics;
@@ -30,6 +30,7 @@ import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import io.selvedge.testing.TestCluster;
+import io.selvedge.testing.TestPayloads;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -103,7 +104,7 @@ public final class ImportFixture {
     void setCidrs(List<Cidr> pods, String... serviceCidrs) {
         var self = SHANGHAI.subject(0);
         var settings =
-                new Payload.FabricSettings(
+                TestPayloads.settings(
                         SHANGHAI.name(),
                         new TreeSet<>(pods),
                         new TreeSet<>(Stream.of(serviceCidrs).map(Cidr::parse).toList()),
@@ -144,12 +145,7 @@ public final class ImportFixture {
         var self = SHANGHAI.subject(node);
         var entry =
                 new LocalPods.Entry(
-                        TILL,
-                        "till-0",
-                        SHANGHAI.pods(node).address(address),
-                        claim,
-                        nextVersion(),
-                        0);
+                        TILL, "till-0", SHANGHAI.pods(node).address(address), claim, 0, false);
         var pods = new LocalPods(new TreeSet<>(List.of(entry)), false);
         store(SHANGHAI.signer(node).sign(self, new Scope.OfNode(self), nextVersion(), pods));
     }
@@ -169,8 +165,18 @@ public final class ImportFixture {
                                         cluster.subject(node),
                                         "till-0",
                                         cluster.pods(node).address(7),
-                                        null))),
-                new ServiceSpec.Options(new TreeMap<>(), List.of(), false, false, false, "", true));
+                                        ServiceSpec.PodAttributes.DEFAULT))),
+                new ServiceSpec.Options(
+                        new TreeMap<>(),
+                        List.of(),
+                        false,
+                        false,
+                        false,
+                        "",
+                        true,
+                        false,
+                        ServiceExposure.NONE,
+                        null));
     }
 
     /** Returns an IPv4 Service with a ServiceExport, which has the given age and labels. */

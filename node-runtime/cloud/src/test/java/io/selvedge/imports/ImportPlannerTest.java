@@ -12,14 +12,15 @@ import static org.assertj.core.api.Assertions.assertThatNullPointerException;
 
 import io.selvedge.imports.ImportedService.Exporter;
 import io.selvedge.imports.ImportedService.Problem;
-import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.ClusterSetFixture;
 import io.selvedge.plan.service.GlobalServiceFixture;
 import io.selvedge.testing.TestCluster;
+import io.selvedge.testing.TestPayloads;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +53,7 @@ class ImportPlannerTest {
                 new TreeMap<String, SortedSet<String>>(
                         Map.of("all", new TreeSet<>(List.of(members))));
         var admission =
-                new ClusterAdmission(
+                TestPayloads.admission(
                         old.name(),
                         old.root(),
                         old.podCidrs(),
@@ -209,7 +210,10 @@ class ImportPlannerTest {
     void hostNetworkEndpointIsSharedIfThePodsOfItsNodeAreShared() {
         var endpoint =
                 new ServiceSpec.Pod(
-                        SHANGHAI.subject(1), "till-0", IpAddress.parse("192.168.5.9"), null);
+                        SHANGHAI.subject(1),
+                        "till-0",
+                        IpAddress.parse("192.168.5.9"),
+                        ServiceSpec.PodAttributes.DEFAULT);
         fixture.declare(till(SHANGHAI, 1, 8080).withPods(List.of(endpoint)));
 
         admitShanghai(List.of(), "edge1");
@@ -230,7 +234,7 @@ class ImportPlannerTest {
         communities.put("alone", new TreeSet<>(List.of("connector")));
         fixture.store(
                 BEIJING.admit(
-                        new ClusterAdmission(
+                        TestPayloads.admission(
                                 old.name(),
                                 old.root(),
                                 old.podCidrs(),
@@ -264,7 +268,16 @@ class ImportPlannerTest {
 
         var alias =
                 new ServiceSpec.Options(
-                        new TreeMap<>(), List.of(), false, false, false, "example.org", true);
+                        new TreeMap<>(),
+                        List.of(),
+                        false,
+                        false,
+                        false,
+                        "example.org",
+                        true,
+                        false,
+                        ServiceExposure.NONE,
+                        null);
         fixture.declare(
                 new ServiceSpec(
                         "shop",
@@ -299,7 +312,7 @@ class ImportPlannerTest {
                             0,
                             till.distribution(),
                             till.pods(),
-                            till.more()));
+                            till.options()));
         }
         fixture.update();
     }
@@ -361,7 +374,7 @@ class ImportPlannerTest {
                         0,
                         labeled.distribution(),
                         labeled.pods(),
-                        null));
+                        ServiceSpec.Options.DEFAULT));
         assertThat(fixture.update()).isEmpty();
         assertThat(fixture.planner().dnsService(List.of(), 1053)).isNull();
         assertThat(fixture.planner().problems()).isEmpty();

@@ -45,7 +45,7 @@ class ServiceImportPlannerTest {
                         0,
                         till.distribution(),
                         till.pods(),
-                        null)
+                        ServiceSpec.Options.DEFAULT)
                 .withExport(
                         new ClusterSetExport(
                                 1,

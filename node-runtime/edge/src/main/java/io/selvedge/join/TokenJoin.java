@@ -72,7 +72,7 @@ public record TokenJoin(JoinServerInfo endpoint, Path tokenFile, Path directory)
      * directory stays in use until the new one is complete.
      */
     private void activateNext() throws IOException {
-        var previous = sibling("former");
+        var previous = sibling("previous");
         if (Files.exists(sibling("next"))) {
             if (Files.exists(directory)) {
                 Files.move(directory, previous);

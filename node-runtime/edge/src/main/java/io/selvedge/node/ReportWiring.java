@@ -73,14 +73,14 @@ final class ReportWiring {
         if (operation.isDrift()) {
             var cause = operation.cause().substring(DriverOperationCounter.DRIFT_PREFIX.length());
             queue.offer(
-                    new Report.DriftHealed(
+                    new Report.DriftRepaired(
                             operation.driver(), operation.count(), ReportCause.of(cause)));
         }
     }
 
     /** Reports that a driver replaced something that was damaged. */
     void repaired(String driver, String reason) {
-        queue.offer(new Report.DriftHealed(driver, 1, ReportCause.of(reason)));
+        queue.offer(new Report.DriftRepaired(driver, 1, ReportCause.of(reason)));
     }
 
     /**

@@ -255,7 +255,7 @@ public final class SafetyInvariants implements InvariantObserver {
 
     private boolean maySign(RecordPublicKey writer, String record, SimNode reader) {
         var type = record.substring(0, record.indexOf(' ') + 1);
-        if (type.equals("Endpoint ") || type.equals("Mapping ")) {
+        if (type.equals("Endpoint ") || type.equals("NatMapping ")) {
             var node = byKey.get(writer);
             return node != null && record.startsWith(type + node.subject() + "@");
         }
@@ -263,7 +263,8 @@ public final class SafetyInvariants implements InvariantObserver {
             var node = byKey.get(writer);
             return node != null && world.scenario().isConnector(node.number());
         }
-        if (type.equals(RecordType.EXPORTED_SERVICE + " ")) {
+        if (type.equals(RecordType.EXPORTED_SERVICE + " ")
+                || type.equals(RecordType.EXPORTED_EDGE + " ")) {
             var node = byKey.get(writer);
             return node != null
                     && world.scenario().isConnector(node.number())

@@ -92,7 +92,7 @@ public record ServiceChecks(SimulatedFabric world) {
                 !world.workloads().failedBeforeOutage(host.number(), service)
                         || listed.stream()
                                 .anyMatch(pod ->
-                                        pod.traits().condition() == ServiceSpec.Condition.READY)
+                                        pod.attributes().condition() == ServiceSpec.Condition.READY)
                         || claims(update, host.subject(), service, address)
                                 .anyMatch(LocalPods.Claim.READY::equals),
                 "an outage does not make an unready pod ready",
@@ -109,7 +109,7 @@ public record ServiceChecks(SimulatedFabric world) {
         var owner = hostOf(address).subject();
         var pair = new FilterResource.AllowedPair(podCidr(node), podCidr(hostOf(address)));
         return owner.equals(pod.node())
-                && (pod.traits().condition() == ServiceSpec.Condition.READY
+                && (pod.attributes().condition() == ServiceSpec.Condition.READY
                         || !world.workloads().hasEverFailed(hostOf(address).number(), service))
                 && claims(update, owner, service, address).noneMatch(LocalPods.Claim.GONE::equals)
                 && update.plan().filter().containsKey(pair.key())

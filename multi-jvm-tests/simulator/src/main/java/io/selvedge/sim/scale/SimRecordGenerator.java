@@ -5,6 +5,10 @@ package io.selvedge.sim.scale;
 import io.selvedge.model.AuthorityConstraints.Unconstrained;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
@@ -141,7 +145,7 @@ final class SimRecordGenerator {
                 subject,
                 topology.ownScope(node),
                 version,
-                new Payload.Endpoint(addresses, 500, "userspace", version));
+                new Payload.Endpoint(addresses, 500, (int) version));
     }
 
     /**
@@ -167,7 +171,10 @@ final class SimRecordGenerator {
                         Map.of(
                                 topology.subject(ScaleTopology.CONNECTOR),
                                 List.of(PUBLIC.address(1)))),
-                1400);
+                1400,
+                CloudNetwork.NONE,
+                ConnectorPorts.DEFAULT,
+                FabricDns.DEFAULT);
     }
 
     private Payload grant(int node) {
@@ -189,7 +196,10 @@ final class SimRecordGenerator {
                                 : List.of(ScaleTopology.communityName(topology.communityOf(node)))),
                 backbone(node),
                 keys.get(node),
-                ikeKey());
+                ikeKey(),
+                Bytes.EMPTY,
+                CloudToEdgePolicy.PODS_ONLY,
+                0);
     }
 
     private SortedSet<Subject> backbone(int node) {

@@ -2,7 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
+import io.selvedge.model.AddressTranslation;
+import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
@@ -137,7 +140,7 @@ final class HostileNode {
     }
 
     private static Endpoint endpoint(String address) {
-        return new Endpoint(List.of(IpAddress.parse(address)), 500, "userspace", 1);
+        return new Endpoint(List.of(IpAddress.parse(address)), 500, 1);
     }
 
     private NodeGrant withAllCommunities(NodeGrant grant) {
@@ -157,7 +160,10 @@ final class HostileNode {
                 all,
                 grant.backbone(),
                 grant.recordKey(),
-                grant.ikeKey());
+                grant.ikeKey(),
+                Bytes.EMPTY,
+                CloudToEdgePolicy.PODS_ONLY,
+                0);
     }
 
     /** Makes a member claim more than its admission permits, with all of its keys. */
@@ -183,7 +189,11 @@ final class HostileNode {
                         Cidr.parse("244.9.0.0/16"),
                         new TreeSet<>(),
                         new TreeMap<>(),
-                        false);
+                        false,
+                        new TreeSet<>(),
+                        false,
+                        0,
+                        AddressTranslation.NONE);
         var records =
                 List.of(
                         cluster.authoritySigner()

@@ -8,6 +8,11 @@ import io.selvedge.actors.behavior.InMemoryEntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.authority.OfflineAuthorityRunner;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.FabricIntent;
@@ -88,12 +93,28 @@ public final class SimAuthority {
         scenario.nodesOf(cluster).stream().filter(scenario::isConnector).forEach(this::add);
         fabric =
                 new FabricIntent(
-                        fabric.cluster(), fabric.clusterCidrs(), fabric.serviceCidrs(), connectors);
+                        fabric.cluster(),
+                        fabric.clusterCidrs(),
+                        fabric.serviceCidrs(),
+                        connectors,
+                        new TreeSet<>(),
+                        null,
+                        CloudNetwork.NONE,
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT);
     }
 
     private FabricIntent fabric(String... pods) {
         return new FabricIntent(
-                SimCluster.name(cluster), cidrs(pods), cidrs("10.96.0.0/16"), connectors);
+                SimCluster.name(cluster),
+                cidrs(pods),
+                cidrs("10.96.0.0/16"),
+                connectors,
+                new TreeSet<>(),
+                null,
+                CloudNetwork.NONE,
+                ConnectorPorts.DEFAULT,
+                FabricDns.DEFAULT);
     }
 
     private void add(int node) {
@@ -119,7 +140,10 @@ public final class SimAuthority {
                         cidrs(scenario.podCidr(cluster).block(24, node).toString()),
                         member.hasPublicAddress()
                                 ? List.<IpAddress>of(underlay.addressOf(node))
-                                : List.of()));
+                                : List.of(),
+                        new TreeSet<>(),
+                        CloudToEdgePolicy.PODS_ONLY,
+                        0));
         keys.put(name(node), new NodeKeys(signatures.signer(node).key(), SimNode.ikeKey(node)));
     }
 
@@ -153,7 +177,10 @@ public final class SimAuthority {
                                 now.zone(),
                                 now.region(),
                                 pods,
-                                now.publicAddresses()));
+                                now.publicAddresses(),
+                                new TreeSet<>(),
+                                CloudToEdgePolicy.PODS_ONLY,
+                                0));
     }
 
     static String name(int node) {
@@ -213,7 +240,9 @@ public final class SimAuthority {
                 desired.put("c" + i, new CommunityIntent("c" + i, members));
             }
         }
-        return new Intent(fabric, nodes, desired, services).withPolicies(policies);
+        return new Intent(
+                        fabric, nodes, desired, services, ClusterSetIntent.NONE, PolicyIntent.EMPTY)
+                .withPolicies(policies);
     }
 
     /**

@@ -15,6 +15,7 @@ import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.model.Scope;
@@ -343,7 +344,8 @@ public final class SimCluster {
                 intent.nodes(),
                 intent.communities(),
                 intent.services(),
-                clusterSet);
+                clusterSet,
+                PolicyIntent.EMPTY);
     }
 
     /** Returns the zone and the region, and on the host the Clusters and the shared Communities. */

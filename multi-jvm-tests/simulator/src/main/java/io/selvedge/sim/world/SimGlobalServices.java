@@ -9,6 +9,7 @@ import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.RunningPod;
 import java.util.HashMap;
@@ -159,7 +160,17 @@ public final class SimGlobalServices {
                 0,
                 ServiceSpec.Distribution.EVEN,
                 new TreeSet<>(),
-                new ServiceSpec.Options(selector(), List.of(), false, false, false, "", true));
+                new ServiceSpec.Options(
+                        selector(),
+                        List.of(),
+                        false,
+                        false,
+                        false,
+                        "",
+                        true,
+                        false,
+                        ServiceExposure.NONE,
+                        null));
     }
 
     private static SortedMap<String, String> selector() {

@@ -183,7 +183,7 @@ public final class SimPolicies {
                 podsByNode.put(SimAuthority.name(number), pods);
             }
         }
-        return new PolicyIntent(true, true, policies, namespaces, podsByNode);
+        return new PolicyIntent(true, true, policies, namespaces, podsByNode, false);
     }
 
     private static String name(int number) {

@@ -5,6 +5,7 @@ package io.selvedge.sim.world;
 import io.selvedge.driver.PodSource;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.EndpointOutageTracker;
 import io.selvedge.plan.service.RunningPod;
@@ -296,7 +297,7 @@ public final class SimWorkloads {
         var pods = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
         kubelets.forEach((node, kubelet) -> {
             var address = kubelet.reported.get(service);
-            var traits =
+            var attributes =
                     ServiceSpec.PodAttributes.DEFAULT
                             .withCondition(
                                     kubelet.isListedAsUnready(service)
@@ -313,7 +314,7 @@ public final class SimWorkloads {
                         new TreeSet<>(
                                 List.of(
                                         new ServiceSpec.Pod(
-                                                null, pod(node, service), address, traits))));
+                                                null, pod(node, service), address, attributes))));
             }
         });
         return new Intent.ServiceIntent(
@@ -328,7 +329,16 @@ public final class SimWorkloads {
                                 : ServiceSpec.Distribution.EVEN,
                         new TreeSet<>(),
                         new ServiceSpec.Options(
-                                selector(service), List.of(), false, false, false, "", true)),
+                                selector(service),
+                                List.of(),
+                                false,
+                                false,
+                                false,
+                                "",
+                                true,
+                                false,
+                                ServiceExposure.NONE,
+                                null)),
                 pods);
     }
 

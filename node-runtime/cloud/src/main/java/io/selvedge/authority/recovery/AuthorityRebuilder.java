@@ -147,13 +147,11 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
         var revoked = new TreeMap<String, SortedSet<RecordPublicKey>>();
         for (var decoded : SignedRecords.decoded(storedRecords)) {
             if (decoded.payload() instanceof Revocation revocation
+                    && revocation.holder() != null
                     && view.isAuthority(decoded.header().writer())
                     && view.isRevoked(revocation.revoked())) {
-                revocation
-                        .node()
-                        .ifPresent(name ->
-                                revoked.computeIfAbsent(name, _ -> new TreeSet<>())
-                                        .add(revocation.revoked()));
+                revoked.computeIfAbsent(revocation.holder().name(), _ -> new TreeSet<>())
+                        .add(revocation.revoked());
             }
         }
         return revoked;

@@ -76,7 +76,9 @@ public record AuthorityStorage(
                                 passphrase,
                                 authority.bytes(),
                                 new SecureRandom());
-        var head = new BackupHeader(cluster, root, authority, Instant.now(), encrypted);
+        var head =
+                new BackupHeader(
+                        cluster, root, authority, Instant.now(), encrypted, new TreeMap<>());
         BackupFile.ContentWriter rows =
                 out -> {
                     try {

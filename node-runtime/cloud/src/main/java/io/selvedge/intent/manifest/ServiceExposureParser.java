@@ -67,7 +67,9 @@ final class ServiceExposureParser {
                 vips,
                 proxies,
                 ranges == null ? new TreeSet<>() : ranges,
-                healthCheckNodePort(spec, onIgnored));
+                healthCheckNodePort(spec, onIgnored),
+                new TreeSet<>(),
+                List.of());
     }
 
     private static boolean isLoadBalancer(

@@ -291,7 +291,15 @@ final class ServiceManifestParser {
         for (var endpoint : document.items("endpoints")) {
             if (document.text("addressType").equals("FQDN")) {
                 // An endpoint without a name and an address lets nodes explain the missing backend.
-                pods.put("", new TreeSet<>(List.of(new Pod(null, "", null, null))));
+                pods.put(
+                        "",
+                        new TreeSet<>(
+                                List.of(
+                                        new Pod(
+                                                null,
+                                                "",
+                                                null,
+                                                ServiceSpec.PodAttributes.DEFAULT))));
                 break;
             }
             var target = endpoint.find("targetRef");
@@ -312,7 +320,7 @@ final class ServiceManifestParser {
                             : endpoint.items("addresses");
             var address = first.isEmpty() ? null : address(first.getFirst());
             pods.computeIfAbsent(node, _ -> new TreeSet<>())
-                    .add(new Pod(null, name, address, traits(endpoint)));
+                    .add(new Pod(null, name, address, attributes(endpoint)));
         }
         return pods;
     }
@@ -331,7 +339,8 @@ final class ServiceManifestParser {
         return address;
     }
 
-    private static ServiceSpec.PodAttributes traits(YamlField endpoint) throws ManifestException {
+    private static ServiceSpec.PodAttributes attributes(YamlField endpoint)
+            throws ManifestException {
         var conditions = endpoint.find("conditions");
         var condition =
                 conditions == null || conditions.flag("ready", true)

@@ -172,7 +172,7 @@ final class ImportObjects {
                                 .filter(Objects::nonNull)
                                 .toList();
                 var endpoint = addEndpoint(endpoints, exporter, addresses);
-                endpoint.put("hostname", orNull(pod.traits().hostname())).putNull("targetRef");
+                endpoint.put("hostname", orNull(pod.attributes().hostname())).putNull("targetRef");
                 if (!pod.name().isEmpty()) {
                     endpoint.putObject("targetRef")
                             .put("kind", "Pod")

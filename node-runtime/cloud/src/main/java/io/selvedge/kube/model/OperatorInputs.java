@@ -96,7 +96,7 @@ public record OperatorInputs(
     }
 
     static Cni cniOf(Intent.FabricIntent fabric) {
-        return fabric.cloud() == null ? Cni.SELVEDGE : fabric.cloud().cni();
+        return fabric.cloud().cni();
     }
 
     /**

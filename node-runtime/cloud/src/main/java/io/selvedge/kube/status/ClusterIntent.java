@@ -79,7 +79,8 @@ record ClusterIntent(
                                         intent.nodes(),
                                         intent.communities(),
                                         new TreeMap<>(),
-                                        intent.clusterSet())
+                                        intent.clusterSet(),
+                                        PolicyIntent.EMPTY)
                                 .withPolicies(
                                         intent.policies().enabled()
                                                 ? PolicyIntent.EMPTY

@@ -197,7 +197,7 @@ class ServiceApiTest {
     void mapsTopologyAnnotationsOfFrameworks(String annotations, String levels, int warnings) {
         var loaded =
                 loaded(BALANCER.replace("annotations: {", "annotations: {" + annotations + ","));
-        assertThat(till(loaded).spec().options().nearness()).hasToString(levels);
+        assertThat(till(loaded).spec().options().topologyLevels()).hasToString(levels);
         assertThat(loaded.errors()).hasSize(warnings);
     }
 
@@ -228,7 +228,7 @@ class ServiceApiTest {
                                 .filter(port -> pod.target(port) == port.port())
                                 .count())
                 .containsExactly(900L, 100L);
-        assertThat(pods).allMatch(pod -> pod.traits().targets().size() <= 101);
+        assertThat(pods).allMatch(pod -> pod.attributes().targets().size() <= 101);
     }
 
     @Test

@@ -13,9 +13,11 @@ import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.UnknownNodeIndex;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Distribution;
 import io.selvedge.model.ServiceSpec.Port;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -107,13 +109,16 @@ class ServiceIntentTest {
                                         false,
                                         false,
                                         "",
-                                        false)));
+                                        false,
+                                        false,
+                                        ServiceExposure.NONE,
+                                        null)));
         assertThat(service.podsByNode()).containsOnlyKeys("", "node1", "node2");
         assertThat(pods(service))
                 .extracting(
                         ServiceSpec.Pod::name,
                         pod -> String.valueOf(pod.address()),
-                        ServiceSpec.Pod::traits)
+                        ServiceSpec.Pod::attributes)
                 .containsExactly(
                         tuple("", "1.2.3.4", ServiceSpec.PodAttributes.DEFAULT),
                         tuple("till-a", "10.244.1.7", ServiceSpec.PodAttributes.DEFAULT),
@@ -131,7 +136,8 @@ class ServiceIntentTest {
                                         "h",
                                         List.of(),
                                         List.of("b"),
-                                        new TreeMap<>())));
+                                        new TreeMap<>(),
+                                        Collections.emptySortedSet())));
     }
 
     @Test
@@ -179,9 +185,9 @@ class ServiceIntentTest {
 
         assertThat(pods(till(loaded)))
                 .singleElement()
-                .extracting(ServiceSpec.Pod::traits)
-                .returns(nodes, traits -> traits.forNodes().toString())
-                .returns(zones, traits -> traits.forZones().toString());
+                .extracting(ServiceSpec.Pod::attributes)
+                .returns(nodes, attributes -> attributes.forNodes().toString())
+                .returns(zones, attributes -> attributes.forZones().toString());
     }
 
     @Test
@@ -210,7 +216,7 @@ class ServiceIntentTest {
                 .returns(Distribution.NEAREST, ServiceSpec::distribution)
                 .returns(
                         List.of(ServiceSpec.TopologyLevel.SITE, ServiceSpec.TopologyLevel.ALL),
-                        spec -> spec.options().nearness());
+                        spec -> spec.options().topologyLevels());
     }
 
     @Test
@@ -280,7 +286,7 @@ class ServiceIntentTest {
 
         assertThat(loaded.errors()).isEmpty();
         assertThat(pods(Objects.requireNonNull(loaded.intent().services().get("shop/till"))))
-                .map(pod -> pod.name() + pod.traits().flags())
+                .map(pod -> pod.name() + pod.attributes().flags())
                 .containsExactly(expected);
         assertThat(reloaded(loaded).intent()).isEqualTo(loaded.intent());
     }
@@ -291,7 +297,8 @@ class ServiceIntentTest {
         var loaded = loaded(SERVICE, slice.replace("IPv4", "FQDN"));
 
         assertThat(pods(Objects.requireNonNull(loaded.intent().services().get("shop/till"))))
-                .containsExactly(new ServiceSpec.Pod(null, "", null, null));
+                .containsExactly(
+                        new ServiceSpec.Pod(null, "", null, ServiceSpec.PodAttributes.DEFAULT));
         assertThat(reloaded(loaded).intent()).isEqualTo(loaded.intent());
     }
 

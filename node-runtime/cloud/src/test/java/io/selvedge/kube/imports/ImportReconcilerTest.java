@@ -24,6 +24,7 @@ import io.selvedge.model.ServiceSpec;
 import io.selvedge.testing.TestCluster;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -115,16 +116,17 @@ class ImportReconcilerTest {
     /** Returns an exported Service whose pod has a hostname and a zone. */
     private static ServiceSpec statefulTill(TestCluster cluster, String distribution) {
         var service = till(cluster, 0, 8080);
-        var traits =
+        var attributes =
                 new ServiceSpec.PodAttributes(
                         ServiceSpec.Condition.READY,
                         "west",
                         "till-0",
                         List.of(),
                         List.of(),
-                        new TreeMap<>());
+                        new TreeMap<>(),
+                        Collections.emptySortedSet());
         var none = new TreeMap<String, String>();
-        return service.withPods(List.of(service.pods().getFirst().withTraits(traits)))
+        return service.withPods(List.of(service.pods().getFirst().withAttributes(attributes)))
                 .withExport(
                         new ClusterSetExport(
                                 1, none, none, none, List.of(IpFamily.IPV4), false, distribution));

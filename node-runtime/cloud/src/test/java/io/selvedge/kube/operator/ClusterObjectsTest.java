@@ -9,7 +9,13 @@ import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.manifest.NodeManifestParser;
+import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.Intent;
+import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.Role;
 import java.util.AbstractSet;
 import java.util.ArrayList;
@@ -79,8 +85,24 @@ class ClusterObjectsTest {
                 };
         var fabric =
                 new Intent.FabricIntent(
-                        "beijing", new TreeSet<>(), new TreeSet<>(), new TreeMap<>());
-        return objects.nodeProblems(new Intent(fabric, nodes, new TreeMap<>()), noneJoined);
+                        "beijing",
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        new TreeMap<>(),
+                        new TreeSet<>(),
+                        null,
+                        CloudNetwork.NONE,
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT);
+        return objects.nodeProblems(
+                new Intent(
+                        fabric,
+                        nodes,
+                        new TreeMap<>(),
+                        new TreeMap<>(),
+                        ClusterSetIntent.NONE,
+                        PolicyIntent.EMPTY),
+                noneJoined);
     }
 
     private void setEdgeWorkloads(String edges) {
@@ -94,7 +116,18 @@ class ClusterObjectsTest {
         var roles = new TreeSet<>(Set.of(Role.EDGE));
         nodes.put(
                 name,
-                new Intent.NodeIntent(name, "", roles, "", "", "", new TreeSet<>(), List.of()));
+                new Intent.NodeIntent(
+                        name,
+                        "",
+                        roles,
+                        "",
+                        "",
+                        "",
+                        new TreeSet<>(),
+                        List.of(),
+                        new TreeSet<>(),
+                        CloudToEdgePolicy.PODS_ONLY,
+                        0));
     }
 
     private void update(

@@ -159,7 +159,7 @@ record CniScripts(@Nullable Path binDir, Path ipamDir, @Nullable Path source) {
         try (var in = Objects.requireNonNull(CniScripts.class.getResourceAsStream(name))) {
             var text = new String(in.readAllBytes(), StandardCharsets.UTF_8);
             return name.equals(IPAM)
-                    ? text.replace("MEMORY", quoted(HostNetworkSettings.NETWORK + ".former"))
+                    ? text.replace("MEMORY", quoted(HostNetworkSettings.NETWORK + ".released"))
                     : text.replace("DIRECTORY", quoted(AttachmentSource.DIRECTORY));
         }
     }

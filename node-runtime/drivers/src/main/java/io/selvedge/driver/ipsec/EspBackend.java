@@ -15,8 +15,7 @@ public enum EspBackend {
     USERSPACE,
     /**
      * Encrypts in the kernel if the kernel supports it. A node that already uses userspace ESP
-     * continues to do so, because it may be rolled back to a release that supports only userspace
-     * ESP.
+     * continues to do so, because a change of the backend interrupts its tunnels.
      */
     AUTO;
 

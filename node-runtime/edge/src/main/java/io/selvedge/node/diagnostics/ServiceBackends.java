@@ -133,7 +133,7 @@ record ServiceBackends(
                                         null,
                                         "",
                                         each.candidate().address(),
-                                        each.candidate().pod().more()))
+                                        each.candidate().pod().attributes()))
                         .toList();
     }
 
@@ -173,12 +173,12 @@ record ServiceBackends(
                         && !Objects.equals(client.node(), entry)
                         && (service.options().externalLocal() || nodePort.usesTunnel(locator));
         for (var pod : endpoints(locator, service)) {
-            var traits = pod.traits();
+            var attributes = pod.attributes();
             int number = isUntranslated(service, target) ? port.port() : pod.target(port);
             var server =
                     number == 0
-                                    || (traits.condition() == ServiceSpec.Condition.UNREADY
-                                            && !traits.unreadyByOutage())
+                                    || (attributes.condition() == ServiceSpec.Condition.UNREADY
+                                            && !attributes.unreadyByOutage())
                             ? null
                             : locator.backend(service.namespace(), pod);
             if (server == null

@@ -400,13 +400,16 @@ final class ServiceDiagnostics {
                                                 + " own routes and not probed (for a device that only"
                                                 + " one site can reach, set nodeName)";
                             }
-                            + (judged.candidate().pod().traits().condition()
+                            + (judged.candidate().pod().attributes().condition()
                                             == ServiceSpec.Condition.DRAINING
                                     ? "; the pod is terminating, but no ready endpoint is usable"
                                     : claimed
                                             ? "; ready according to its node, but not yet"
                                                     + " according to the Kubernetes API"
-                                            : judged.candidate().pod().traits().unreadyByOutage()
+                                            : judged.candidate()
+                                                            .pod()
+                                                            .attributes()
+                                                            .unreadyByOutage()
                                                     ? "; the Kubernetes API lists the pod as not"
                                                             + " ready only because it lost contact"
                                                             + " with the node"
@@ -429,12 +432,12 @@ final class ServiceDiagnostics {
             case UNREADY ->
                     candidate.claim() != null
                             ? "not ready according to its node"
-                            : candidate.pod().traits().unreadyByOutage()
+                            : candidate.pod().attributes().unreadyByOutage()
                                     ? "Kubernetes lost contact with its node, and this node cannot"
                                             + " confirm that its node is running"
                                     : "not ready according to the Kubernetes API";
             case NOT_ALLOWED ->
-                    candidate.pod().traits().has(ServiceSpec.EndpointFlag.LAN_DEVICE)
+                    candidate.pod().attributes().has(ServiceSpec.EndpointFlag.LAN_DEVICE)
                             ? "a device on its node's LAN (not the Node's InternalIP), which only"
                                     + " that site can reach: run a proxy pod on the node, or remove"
                                     + " nodeName if this host has its own route to the address"

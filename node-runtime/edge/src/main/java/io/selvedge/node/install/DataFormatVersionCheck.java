@@ -9,15 +9,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Checks the format version of the files in a node's data directory. Without this check, an older
- * release would treat newer files as corrupt after a rollback, and overwrite them.
+ * Checks the format version of the files in a node's data directory. Without this check, a build
+ * would treat files of another format as corrupt, and overwrite them.
  */
 public final class DataFormatVersionCheck {
     /**
-     * The format version of this release, which is also assumed for a directory without a version
+     * The format version of this build, which is also assumed for a directory without a version
      * file.
      */
-    static final int CURRENT = 1;
+    static final int CURRENT = 2;
 
     private DataFormatVersionCheck() {}
 
@@ -25,15 +25,14 @@ public final class DataFormatVersionCheck {
      * Checks the directory's format version and writes the current version. A failed write, for
      * example on a full disk, does not prevent the node from starting.
      *
-     * @throws IllegalArgumentException if the directory has a newer format
+     * @throws IllegalArgumentException if the directory has another format
      */
     public static void requireSupported(Path directory) throws IOException {
         var file = directory.resolve("format");
         var stored = Files.exists(file) ? BoundedFileReader.head(file, 16).strip() : "";
-        if (stored.matches("[0-9]{1,9}") && Integer.parseInt(stored) > CURRENT) {
+        if (stored.matches("[0-9]{1,9}") && Integer.parseInt(stored) != CURRENT) {
             throw new IllegalArgumentException(
-                    ("%s has data format %s, but this release only supports format"
-                                    + " %d: run the release that wrote the directory")
+                    "%s has data format %s, but this build reads only format %d: run the build that wrote the directory, or move the directory away so that the node fetches its records again"
                             .formatted(directory, stored, CURRENT));
         }
         try {

@@ -153,7 +153,7 @@ public final class HostInstaller {
             fabEdge(settings).restore();
         }
         delete(settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK));
-        delete(settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK + ".former"));
+        delete(settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK + ".released"));
         delete(settings.cniIpamDir().resolve(AttachmentSource.DIRECTORY));
     }
 

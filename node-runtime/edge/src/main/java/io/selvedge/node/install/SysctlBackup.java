@@ -120,6 +120,6 @@ public record SysctlBackup(Path dataDir) {
     }
 
     private Path file() {
-        return dataDir.resolve("former-sysctls");
+        return dataDir.resolve("original-sysctls");
     }
 }

@@ -260,8 +260,7 @@ public final class PolicyController {
             return Mode.NO_PODS;
         }
         if (snapshot != null && !snapshot.enabled()) {
-            // The addresses become outdated from now on, and a release without network policies
-            // would never replace them.
+            // The addresses become outdated from now on.
             if (published != null || policies.podAddresses().containsKey(plan.self())) {
                 publish(PodAddresses.WITHDRAWN);
             }

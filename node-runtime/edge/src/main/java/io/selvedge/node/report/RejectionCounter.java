@@ -35,7 +35,7 @@ public final class RejectionCounter {
         var reports =
                 counts.entrySet().stream()
                         .<Report>map(counted ->
-                                new Report.RecordRefused(
+                                new Report.RecordRejected(
                                         counted.getKey().from(),
                                         counted.getValue(),
                                         ReportCause.of(counted.getKey().reason())))

@@ -13,9 +13,10 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.disk.FileStorage;
-import io.selvedge.model.HealthChange;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
+import io.selvedge.model.Report;
+import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.StatusRegistry;
@@ -145,7 +146,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         if (found.corrupt()) {
             deps.statusRegistry().problems().set(OUTBOX, Problem.error(CORRUPT_MESSAGE));
         }
-        outbox.add(HealthChange.started(), now());
+        outbox.add(new Report.Started(ReportCause.of("the node agent started")), now());
         var sink = deps.sink();
         this.gateway =
                 sink == null

@@ -172,7 +172,7 @@ public final class ServiceController {
                         .filter(health -> health != PathHealth.UNKNOWN)
                         .toList();
         return known.isEmpty()
-                ? now.view().pods(now.plan().self()).unheard()
+                ? now.view().pods(now.plan().self()).disconnected()
                 : known.stream().allMatch(PathHealth.DOWN::equals);
     }
 

@@ -35,7 +35,7 @@ final class StoreRecovery {
     private final TreeSet<String> damaged = new TreeSet<>();
     private final TreeSet<String> outdated = new TreeSet<>();
     private boolean signaturesVerified;
-    private boolean migrated;
+
     private long snapshotEnd;
     private long logEnd;
     private long tornBytes;
@@ -59,7 +59,7 @@ final class StoreRecovery {
         if (generation > 0) {
             recovery.readFiles();
         }
-        recovery.readLegacyLog();
+
         recovery.findOutdated();
         return recovery;
     }
@@ -117,14 +117,6 @@ final class StoreRecovery {
      */
     boolean usedSignatures() {
         return signaturesVerified;
-    }
-
-    /**
-     * Returns whether a legacy log was read, whose records are not yet in the files of the current
-     * generation.
-     */
-    boolean isMigrated() {
-        return migrated;
     }
 
     long snapshotEnd() {
@@ -236,21 +228,6 @@ final class StoreRecovery {
         var last = snapshot.valid().getLast().frame();
         return last.kind() == StoreFrame.Kind.END
                 && ByteBuffer.wrap(last.body().toArray()).getLong() == snapshot.valid().size() - 1;
-    }
-
-    private void readLegacyLog() throws IOException {
-        if (!disk.list().contains(LegacyRecordLog.NAME)) {
-            return;
-        }
-        migrated = true;
-        for (var record : LegacyRecordLog.records(disk.read(LegacyRecordLog.NAME))) {
-            if (verifier.test(record)) {
-                var placeholder =
-                        new RecordFileLocation(
-                                new RecordStoreFileName(Kind.LOG, 0), 0, record.bytes().size());
-                merge(record, placeholder);
-            }
-        }
     }
 
     private void findOutdated() throws IOException {

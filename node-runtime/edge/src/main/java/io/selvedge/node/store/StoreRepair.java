@@ -41,11 +41,8 @@ final class StoreRepair {
         if (!recovery.damaged().isEmpty()) {
             backUp(backups);
         }
-        boolean needsRewrite =
-                recovery.generation() == 0 || recovery.usedSignatures() || recovery.isMigrated();
-        if (needsRewrite) {
+        if (recovery.generation() == 0 || recovery.usedSignatures()) {
             rewrite();
-            remove(LegacyRecordLog.NAME);
         } else {
             repairInPlace();
         }

@@ -11,6 +11,9 @@ import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.driver.PortTester;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LabelSelector;
@@ -297,7 +300,12 @@ class PodConnectionDiagnosticsTest {
     void findsDeniedBackendAmongManyAndAtItsCurrentAddress() {
         var backends = new ArrayList<>(List.of(backend("db", "10.244.2.99")));
         for (int host = 1; host < 8; host++) {
-            backends.add(new ServiceSpec.Pod(null, "", IpAddress.parse("192.0.2." + host), null));
+            backends.add(
+                    new ServiceSpec.Pod(
+                            null,
+                            "",
+                            IpAddress.parse("192.0.2." + host),
+                            ServiceSpec.PodAttributes.DEFAULT));
         }
         setService("store", "10.96.0.9", backends.toArray(ServiceSpec.Pod[]::new));
 
@@ -323,7 +331,7 @@ class PodConnectionDiagnosticsTest {
     void rejectsUnusableService() {
         var unready =
                 ServiceSpec.PodAttributes.DEFAULT.withCondition(ServiceSpec.Condition.UNREADY);
-        setService("store", "10.96.0.9", backend("db", "10.244.2.5").withTraits(unready));
+        setService("store", "10.96.0.9", backend("db", "10.244.2.5").withAttributes(unready));
 
         assertThat(whyNot(0, "shop/web shop/store")).contains("has no ready backend");
         assertThat(whyNot(0, "shop/web shop/store:5432")).contains("with --port: 80/TCP");
@@ -370,7 +378,13 @@ class PodConnectionDiagnosticsTest {
                                 List.of(IpAddress.parse("10.96.0.1")),
                                 new TreeSet<>(
                                         List.of(new ServiceSpec.Port("", "TCP", 443, 6443, 0))))
-                        .withPods(List.of(new ServiceSpec.Pod(null, "", address, null))));
+                        .withPods(
+                                List.of(
+                                        new ServiceSpec.Pod(
+                                                null,
+                                                "",
+                                                address,
+                                                ServiceSpec.PodAttributes.DEFAULT))));
 
         add(Tier.NAMESPACE, "api", "web", Direction.EGRESS, allow("172.31.0.10/32", 6443));
         assertThat(whyNot(1, "shop/web " + server))
@@ -412,7 +426,9 @@ class PodConnectionDiagnosticsTest {
                                         new TreeSet<>(),
                                         new TreeSet<>(),
                                         new TreeSet<>(),
-                                        0)));
+                                        0,
+                                        new TreeSet<>(),
+                                        List.of())));
 
         assertThat(whyNot(0, "shop/web 198.51.100.9:80")).endsWith("exit 0");
         assertThat(whyNot(0, "shop/batch 198.51.100.9:80"))
@@ -462,22 +478,39 @@ class PodConnectionDiagnosticsTest {
     /** Selects the cloud's CNI plugin, and adds a database pod that only the intent lists. */
     private void useCloud(CloudNetwork.Cni cni) {
         var cidrs = new TreeSet<>(List.of(Cidr.parse("10.244.0.0/24")));
-        fabric.setCloudNetwork(new CloudNetwork(cni, cidrs, new TreeMap<>()));
+        fabric.setCloudNetwork(new CloudNetwork(cni, cidrs, new TreeMap<>(), new TreeMap<>()));
         modes.put(0, Mode.NO_PODS);
         var db = pod("db", "10.244.0.7");
         var pod = new PodIdentity("shop", "cloud-db", "", db.labels(), db.ports(), db.addresses());
         var byNode = new TreeMap<String, SortedMap<String, PodIdentity>>();
         byNode.put("node0", new TreeMap<>(Map.of(pod.id(), pod)));
-        var settings = new Intent.FabricIntent("beijing", cidrs, new TreeSet<>(), new TreeMap<>());
+        var settings =
+                new Intent.FabricIntent(
+                        "beijing",
+                        cidrs,
+                        new TreeSet<>(),
+                        new TreeMap<>(),
+                        new TreeSet<>(),
+                        null,
+                        CloudNetwork.NONE,
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT);
         intent =
-                new Intent(settings, new TreeMap<>(), new TreeMap<>())
+                new Intent(
+                                settings,
+                                new TreeMap<>(),
+                                new TreeMap<>(),
+                                new TreeMap<>(),
+                                ClusterSetIntent.NONE,
+                                PolicyIntent.EMPTY)
                         .withPolicies(
                                 new PolicyIntent(
                                         true,
                                         true,
                                         new TreeMap<>(policies),
                                         new TreeMap<>(),
-                                        byNode));
+                                        byNode,
+                                        false));
     }
 
     /** Adds a Service that translates port 80 to 5432. It is headless if the address is empty. */
@@ -507,7 +540,11 @@ class PodConnectionDiagnosticsTest {
     }
 
     private static ServiceSpec.Pod backend(String name, String address) {
-        return new ServiceSpec.Pod(SmallFabric.subject(2), name, IpAddress.parse(address), null);
+        return new ServiceSpec.Pod(
+                SmallFabric.subject(2),
+                name,
+                IpAddress.parse(address),
+                ServiceSpec.PodAttributes.DEFAULT);
     }
 
     private void add(Tier tier, String name, String app, Direction direction, Rule rule) {

@@ -12,7 +12,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.driver.PortTester;
-import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RemoteEdgeTunnels;
@@ -24,6 +23,7 @@ import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.RemoteEdgePath;
 import io.selvedge.plan.service.GlobalServiceFixture;
 import io.selvedge.testing.TestCluster;
+import io.selvedge.testing.TestPayloads;
 import io.selvedge.testing.TranslatedCluster;
 import java.io.IOException;
 import java.time.Instant;
@@ -222,7 +222,7 @@ class RemoteClusterDiagnosticsTest {
     private void remove(TestCluster cluster) {
         var old = cluster.admission();
         var removed =
-                new ClusterAdmission(
+                TestPayloads.admission(
                         old.name(),
                         old.root(),
                         old.podCidrs(),

@@ -10,19 +10,22 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that a release does not modify a data directory that a later release wrote. */
+/** Tests that a build does not modify a data directory that has another format. */
 class DataFormatVersionCheckTest {
     @TempDir private Path directory;
 
-    @Test
-    void rejectsNewerFormatAndLeavesFileUnchanged() throws IOException {
-        var file =
-                Files.writeString(
-                        directory.resolve("format"), (DataFormatVersionCheck.CURRENT + 1) + "\n");
+    @ParameterizedTest
+    @ValueSource(ints = {DataFormatVersionCheck.CURRENT - 1, DataFormatVersionCheck.CURRENT + 1})
+    void rejectsAnotherFormatAndLeavesFileUnchanged(int format) throws IOException {
+        var file = Files.writeString(directory.resolve("format"), format + "\n");
         assertThatThrownBy(() -> DataFormatVersionCheck.requireSupported(directory))
-                .hasMessageContaining("run the release that wrote the directory");
-        assertThat(file).hasContent(Integer.toString(DataFormatVersionCheck.CURRENT + 1));
+                .hasMessageContainingAll(
+                        directory + " has data format " + format,
+                        "run the build that wrote the directory, or move the directory away");
+        assertThat(file).hasContent(Integer.toString(format));
     }
 
     @Test

@@ -10,7 +10,6 @@ import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.StatusRegistry;
@@ -19,6 +18,7 @@ import io.selvedge.paths.RemoteEdgePath;
 import io.selvedge.plan.service.GlobalServiceFixture;
 import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.testing.TestCluster;
+import io.selvedge.testing.TestPayloads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +38,7 @@ class ClusterMetricsTest {
         var old = GlobalServiceFixture.BERLIN.admission();
         set.replace(
                 TestCluster.BEIJING.admit(
-                        new ClusterAdmission(
+                        TestPayloads.admission(
                                 old.name(),
                                 old.root(),
                                 old.podCidrs(),

@@ -113,7 +113,7 @@ class ReplicationActorTest {
         var namespaces = new TreeMap<String, SortedMap<String, String>>();
         namespaces.put("shop", new TreeMap<>(Map.of("stage", label)));
         return fabric.policySnapshot(
-                new PolicyIntent(true, false, new TreeMap<>(), namespaces, new TreeMap<>()));
+                new PolicyIntent(true, false, new TreeMap<>(), namespaces, new TreeMap<>(), false));
     }
 
     @Test

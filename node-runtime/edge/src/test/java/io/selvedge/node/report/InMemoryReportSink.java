@@ -34,7 +34,7 @@ public final class InMemoryReportSink implements ReportSink {
      * A report stored in memory. It is identified by its node, the epoch (the generation of the
      * node's outbox) and its sequence number within that epoch.
      */
-    public record Entry(Subject node, long epoch, long number, TimestampedReport what)
+    public record Entry(Subject node, long epoch, long number, TimestampedReport timestamped)
             implements JournalEntry {}
 
     /**
@@ -75,8 +75,8 @@ public final class InMemoryReportSink implements ReportSink {
             journal.add(new SequenceGap(node, epoch, taken.missing()));
         }
         taken.fresh()
-                .forEach(
-                        fresh -> journal.add(new Entry(node, epoch, fresh.number(), fresh.what())));
+                .forEach(fresh ->
+                        journal.add(new Entry(node, epoch, fresh.number(), fresh.timestamped())));
         while (journal.size() > max) {
             journal.removeFirst();
         }

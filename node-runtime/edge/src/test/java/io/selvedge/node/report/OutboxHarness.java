@@ -10,8 +10,8 @@ import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Gap;
+import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.Stage;
-import io.selvedge.model.Report.Way;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.report.Outbox;
@@ -135,8 +135,8 @@ public final class OutboxHarness {
             var cause = ReportCause.of("report " + number);
             incarnation.outbox.add(
                     switch (number % 6) {
-                        case 0, 3 -> new Report.RecordRefused("intruder", 1, cause);
-                        case 1 -> new Report.Tunnel(PEER, Stage.RELAYED, Way.RELAY, cause);
+                        case 0, 3 -> new Report.RecordRejected("intruder", 1, cause);
+                        case 1 -> new Report.Tunnel(PEER, Stage.RELAYED, PathKind.RELAY, cause);
                         default -> new Report.Started(cause);
                     },
                     now());
@@ -239,15 +239,15 @@ public final class OutboxHarness {
             assertThat(entry.number()).isEqualTo(entry.epoch() > epoch ? 1 : number + 1);
             if (!diskDamaged || entry.epoch() == epoch) { // the logical clock is also stored on the
                 // disk
-                assertThat(entry.what().hlc()).isGreaterThan(last);
+                assertThat(entry.timestamped().hlc()).isGreaterThan(last);
             }
             epoch = entry.epoch();
-            number = entry.number() + entry.what().report().numbers() - 1;
-            last = entry.what().hlc();
-            if (entry.what().report() instanceof Gap gap) {
+            number = entry.number() + entry.timestamped().report().numbers() - 1;
+            last = entry.timestamped().hlc();
+            if (entry.timestamped().report() instanceof Gap gap) {
                 gaps += gap.numbers();
             } else {
-                assertThat(seen.add(number(entry.what().report()))).as("%s", entry).isTrue();
+                assertThat(seen.add(number(entry.timestamped().report()))).as("%s", entry).isTrue();
             }
         }
         long missing = durable.keySet().stream().filter(each -> !seen.contains(each)).count();
@@ -269,8 +269,8 @@ public final class OutboxHarness {
     /** Returns the number of reports that the journaled gaps with the given reason cover. */
     long inGaps(Gap.LossCause reason) {
         return destination.journal().stream()
-                .map(each -> ((InMemoryReportSink.Entry) each).what().report())
-                .filter(report -> report instanceof Gap gap && gap.why() == reason)
+                .map(each -> ((InMemoryReportSink.Entry) each).timestamped().report())
+                .filter(report -> report instanceof Gap gap && gap.reason() == reason)
                 .mapToLong(Report::numbers)
                 .sum();
     }
@@ -279,7 +279,7 @@ public final class OutboxHarness {
         var cause =
                 switch (report) {
                     case Report.Started(var why) -> why;
-                    case Report.RecordRefused(_, _, var why) -> why;
+                    case Report.RecordRejected(_, _, var why) -> why;
                     case Report.Tunnel(_, _, _, var why) -> why;
                     default -> throw new AssertionError(report);
                 };

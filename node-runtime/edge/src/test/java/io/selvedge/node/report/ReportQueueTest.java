@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
 
 class ReportQueueTest {
     private static final Report DECISION = new Report.Started(ReportCause.of("why"));
-    private static final Report TELEMETRY = new Report.RecordRefused("a", 1, ReportCause.of("why"));
+    private static final Report TELEMETRY =
+            new Report.RecordRejected("a", 1, ReportCause.of("why"));
 
     @Test
     void returnsEachReportOnce() {
@@ -44,7 +45,7 @@ class ReportQueueTest {
         }
         var reports = rejections.take();
         assertThat(reports).hasSize(33);
-        assertThat(reports.stream().mapToInt(each -> ((Report.RecordRefused) each).times()).sum())
+        assertThat(reports.stream().mapToInt(each -> ((Report.RecordRejected) each).times()).sum())
                 .isEqualTo(1_000);
         assertThat(rejections.take()).isEmpty();
     }

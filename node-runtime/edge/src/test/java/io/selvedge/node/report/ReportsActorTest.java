@@ -231,7 +231,7 @@ class ReportsActorTest {
 
     private List<Report> journaled() {
         return sink.journal().stream()
-                .map(each -> ((InMemoryReportSink.Entry) each).what().report())
+                .map(each -> ((InMemoryReportSink.Entry) each).timestamped().report())
                 .toList();
     }
 

@@ -35,7 +35,7 @@ final class FakeSignedRecords {
      * records for the same version.
      */
     static SignedRecord record(int subject, int version, int port) {
-        var payload = new Payload.Endpoint(List.of(), port, "userspace", 1);
+        var payload = new Payload.Endpoint(List.of(), port, 1);
         var recordSubject = new Subject("beijing", "n" + subject);
         var header =
                 new RecordHeader(

@@ -10,9 +10,7 @@ import io.selvedge.disk.InMemoryFileStorage;
 import io.selvedge.node.store.RecordStoreFileName.Kind;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -21,7 +19,6 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
-import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -258,24 +255,6 @@ class FileRecordStoreTest {
     }
 
     @Test
-    void verifiesAndMigratesLegacyLog() throws IOException {
-        var forged = record(9, 1);
-        byte[] bytes = forged.bytes().toArray();
-        bytes[bytes.length - 1] ^= 1;
-        var old = new ByteArrayOutputStream();
-        for (var record : RECORDS) {
-            old.writeBytes(oldFrame(record.bytes().toArray()));
-        }
-        old.writeBytes(oldFrame(bytes));
-        put(LegacyRecordLog.NAME, old.toByteArray());
-
-        assertThat(load()).isEqualTo(new FileRecordStore.Loaded(RECORDS, NO_DAMAGE));
-        assertThat(verified).isEqualTo(RECORDS.size() + 1);
-        assertThat(disk.list()).doesNotContain(LegacyRecordLog.NAME);
-        assertThat(load()).isEqualTo(new FileRecordStore.Loaded(RECORDS, NO_DAMAGE));
-    }
-
-    @Test
     void worksOnRealDirectoryAndLocksIt(@TempDir Path directory) throws IOException {
         try (var first = FileRecordStore.open(directory, random(), this::verify)) {
             assertThatIOException()
@@ -322,16 +301,6 @@ class FileRecordStoreTest {
 
     private void put(String name, byte[] content) throws IOException {
         disk.replace(name, out -> out.write(content));
-    }
-
-    private static byte[] oldFrame(byte[] record) {
-        var crc = new CRC32C();
-        crc.update(record);
-        return ByteBuffer.allocate(8 + record.length)
-                .putInt(record.length)
-                .putInt((int) crc.getValue())
-                .put(record)
-                .array();
     }
 
     private static SplittableRandom random() {

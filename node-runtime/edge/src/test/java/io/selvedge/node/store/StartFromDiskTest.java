@@ -82,7 +82,7 @@ class StartFromDiskTest {
                             subject,
                             new Scope.OfNode(subject),
                             new RecordVersion(1, 1),
-                            new Payload.Endpoint(List.of(), 500, "userspace", 1));
+                            new Payload.Endpoint(List.of(), 500, 1));
                 })
                 .toList();
     }

@@ -2,9 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.testing;
 
-import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
@@ -25,6 +26,7 @@ import io.selvedge.replication.policy.PolicyPacker;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
+import io.selvedge.testing.TestPayloads;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -94,8 +96,7 @@ public final class SmallFabric {
         setCommunityMembers(IntStream.rangeClosed(1, edges).toArray());
         for (int node = 0; node <= edges; node++) {
             var endpoint =
-                    new Payload.Endpoint(
-                            List.of(IpAddress.parse("192.168.50.1" + node)), 500, "userspace", 1);
+                    new Payload.Endpoint(List.of(IpAddress.parse("192.168.50.1" + node)), 500, 1);
             records.add(
                     signer(keys.get(node))
                             .sign(
@@ -178,8 +179,9 @@ public final class SmallFabric {
                         prefix,
                         new TreeMap<>(Map.of(subject(0), List.of(IpAddress.parse("10.99.1.2")))),
                         1400,
-                        Bytes.EMPTY,
-                        cloud));
+                        cloud,
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT));
     }
 
     private NodeGrant grant(int node) {
@@ -188,7 +190,7 @@ public final class SmallFabric {
                         ? List.of(Role.CLOUD, Role.CONNECTOR)
                         : List.of(Role.EDGE);
         var communities = node == 0 ? List.<String>of() : List.of("line");
-        return new NodeGrant(
+        return TestPayloads.grant(
                 "node" + node,
                 new TreeSet<>(roles),
                 node == 0 ? "cloud" : "plant",

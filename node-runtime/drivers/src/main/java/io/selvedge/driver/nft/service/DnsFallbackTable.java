@@ -26,8 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>{@code alive}: the server sent a heartbeat a moment ago.
- *   <li>{@code watched}: heartbeats are expected. The flag is cleared when the socket is closed,
- *       because the next agent may be an older release that sends no heartbeats.
+ *   <li>{@code watched}: heartbeats are expected. The flag is cleared when the socket is closed.
  *   <li>{@code closed}: the socket is closed. Queries from the host and queries to a ClusterIP
  *       depend on this flag, because the kernel cannot look up their socket before NAT.
  *   <li>{@code serving}: the server has not stopped cleanly since the last heartbeat.
