@@ -94,7 +94,7 @@ class CommandConventionsTest {
     @ParameterizedTest
     @CsvSource({
         "--watch, 'get,status,topology,doctor,history,cluster list'",
-        "--namespace, 'get,describe,delete,history,why-not,ping,service,resolve'",
+        "--namespace, 'get,describe,history,why-not,ping,service,resolve'",
         "--all-namespaces, 'get,describe'",
         "--wait, status"
     })

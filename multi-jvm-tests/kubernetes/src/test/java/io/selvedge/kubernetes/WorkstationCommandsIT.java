@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.cli.Selvedge;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,19 +47,6 @@ class WorkstationCommandsIT {
             spec: { nodeName: cloud1, serviceAccountName: cloud, containers: [{ name: node, image: cloud }] }
             """;
 
-    private static final String MANIFESTS =
-            """
-            apiVersion: fabedge.io/v1alpha1
-            kind: Community
-            metadata: { name: line-1 }
-            spec: { members: [beijing.edge1, beijing.edge2] }
-            ---
-            apiVersion: networking.k8s.io/v1
-            kind: NetworkPolicy
-            metadata: { name: db }
-            spec: { podSelector: {} }
-            """;
-
     @TempDir Path directory;
 
     @BeforeAll
@@ -69,64 +55,6 @@ class WorkstationCommandsIT {
         KUBERNETES.get().apply(OBJECTS);
         kubectl(
                 "patch -n selvedge pod cloud-1 --subresource=status -p {\"status\":{\"phase\":\"Running\"}}");
-    }
-
-    @Test
-    void appliesAndDeletesObjectsWithTheUsersPermissions() throws Exception {
-        var file = directory.resolve("objects.yaml");
-        Files.writeString(file, MANIFESTS.replace("podSelector", "podSelecter"));
-        assertThat(selvedge(4, "apply -f " + file))
-                .contains("NetworkPolicy/default/db", "podSelecter");
-        Files.writeString(file, MANIFESTS);
-        assertThat(selvedge(0, "apply --dry-run -f " + file))
-                .contains("would apply Community/line-1");
-        assertThat(kubectl("get communities -o name")).isBlank();
-
-        assertThat(selvedge(0, "apply -f " + file))
-                .contains("Community/line-1 created", "NetworkPolicy/default/db created")
-                .contains("warning: the authority cannot check");
-        Files.writeString(file, MANIFESTS.replace("edge2", "edge3"));
-        assertThat(selvedge(0, "apply -f " + file)).contains("line-1 configured", "db unchanged");
-
-        assertThat(selvedge(5, "delete community line-1 line-2")).contains("line-2 not found");
-        assertThat(selvedge(4, "delete fabric beijing")).contains("uninstall");
-        assertThat(kubectl("get communities -o yaml")).contains("beijing.edge3");
-        assertThat(selvedge(0, "-n selvedge delete community line-1")).contains("line-1 deleted");
-        assertThat(selvedge(0, "delete netpol db")).contains("NetworkPolicy/default/db deleted");
-        assertThat(kubectl("get communities,networkpolicies -o name")).isBlank();
-    }
-
-    @Test
-    void usesTheNamespaceOfTheOptionOrTheContext() throws Exception {
-        kubectl("create namespace shop");
-        var config = Files.copy(KUBERNETES.get().kubeconfig(), directory.resolve("shop"));
-        kubectl("config set-context --current --namespace=shop --kubeconfig=" + config);
-        var policy = MANIFESTS.substring(MANIFESTS.indexOf("---"));
-        var file = Files.writeString(directory.resolve("policy.yaml"), policy);
-        var inShop = "--kubeconfig " + config;
-        assertThat(selvedge(0, inShop + " apply -f " + file))
-                .contains("using the context", "NetworkPolicy/shop/db created");
-        assertThat(selvedge(0, inShop + " apply -n selvedge -f " + file))
-                .contains("NetworkPolicy/selvedge/db created");
-        assertThat(selvedge(0, inShop + " delete netpol db")).contains("shop/db deleted");
-        kubectl("delete -n selvedge networkpolicy db");
-
-        Files.writeString(
-                file,
-                "{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {new: label}}}\n"
-                        + policy.replace("db }", "db, namespace: shop }")
-                                .replace("podSelector", "podSelecter"));
-        assertThat(selvedge(2, "apply -n other -f " + file)).contains("not in the namespace other");
-        assertThat(selvedge(4, "apply -f " + file)).contains("podSelecter");
-        assertThat(kubectl("get namespaces -l new -o name")).isBlank();
-    }
-
-    @Test
-    void deletesNodeOnlyAfterConfirmation() throws Exception {
-        KUBERNETES.get().apply("apiVersion: v1\nkind: Node\nmetadata: { name: edge9 }\n");
-        assertThat(selvedge(2, "delete node edge9"))
-                .contains("add --yes to delete Node/edge9 in the context");
-        assertThat(selvedge(0, "delete node edge9 --yes")).contains("Node/edge9 deleted");
     }
 
     @Test

@@ -3,7 +3,7 @@
 package io.selvedge.lab;
 
 import io.selvedge.apply.LocalAuthorityPaths;
-import io.selvedge.apply.ManifestText;
+import io.selvedge.apply.ManifestInputReader;
 import io.selvedge.apply.ProposedChange;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.YamlText;
@@ -15,6 +15,7 @@ import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.directory.ManifestChange;
 import io.selvedge.intent.manifest.NodeManifestParser;
+import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
@@ -194,8 +195,8 @@ record EdgeManifestEditor(DirectorySnapshot.Complete files, Intent intent) {
         var put = new TreeMap<String, byte[]>();
         var removed = new TreeSet<String>();
         for (var file : files.files().keySet()) {
-            var text = ManifestText.of(files, file);
-            var read = text.read();
+            var text = ManifestInputReader.text(files, file);
+            var read = ManifestReader.read(file, text);
             var desired = new ArrayList<DeclaredObject>();
             for (var declared : read.declarations()) {
                 var updated = edit.apply(declared);
@@ -217,8 +218,9 @@ record EdgeManifestEditor(DirectorySnapshot.Complete files, Intent intent) {
             } else {
                 var after = edited(text, read.declarations(), edit);
                 boolean equivalent =
-                        contents(after.read().declarations()).equals(contents(desired));
-                put.put(file, equivalent ? after.bytes() : text(desired));
+                        contents(ManifestReader.read(file, after).declarations())
+                                .equals(contents(desired));
+                put.put(file, equivalent ? after.getBytes(StandardCharsets.UTF_8) : text(desired));
             }
         }
         return new ManifestChange(put, removed);
@@ -228,23 +230,33 @@ record EdgeManifestEditor(DirectorySnapshot.Complete files, Intent intent) {
      * Edits the declarations of one file in place, from last to first, so that the source locations
      * of the remaining declarations stay valid.
      */
-    private static ManifestText edited(
-            ManifestText text,
+    private static String edited(
+            String text,
             List<DeclaredObject> declared,
             Function<DeclaredObject, @Nullable DeclaredObject> edit) {
         var after = text;
         for (var before : declared.reversed()) {
             var updated = edit.apply(before);
             if (updated == null) {
-                after = after.without(before.location().line());
+                after = withoutDocument(after, before.location().line());
             } else if (before instanceof OfCommunity oldCommunity
                     && updated instanceof OfCommunity newCommunity) {
-                after =
-                        new ManifestText(
-                                text.file(), members(after.text(), oldCommunity, newCommunity));
+                after = members(after, oldCommunity, newCommunity);
             }
         }
         return after;
+    }
+
+    /** Returns the text without the YAML document that contains the given line. */
+    private static String withoutDocument(String text, int line) {
+        var rest = new StringBuilder();
+        long first = 1;
+        for (var document : text.split("(?m)^(?=---(\\s|$))", -1)) {
+            long next = first + document.lines().count();
+            rest.append(line >= first && line < next ? "" : document);
+            first = next;
+        }
+        return rest.toString();
     }
 
     private static String members(String text, OfCommunity oldCommunity, OfCommunity newCommunity) {

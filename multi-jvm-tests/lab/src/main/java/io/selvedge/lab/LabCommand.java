@@ -336,9 +336,7 @@ public final class LabCommand extends CommandGroup {
             @Option(
                             names = "--delete",
                             paramLabel = "NAME",
-                            description =
-                                    "Delete a previously applied file, or a single object"
-                                            + " given as KIND/NAME.")
+                            description = "Delete a previously applied file.")
                     @Nullable String delete,
             @Option(
                             names = "--timeout",

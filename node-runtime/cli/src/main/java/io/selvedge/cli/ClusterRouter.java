@@ -4,6 +4,7 @@ package io.selvedge.cli;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.apply.KindNames;
+import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.cli.kube.AgentPods;
 import io.selvedge.cli.kube.ClusterArguments;
 import io.selvedge.cli.kube.ForwardedCommand;
@@ -41,8 +42,7 @@ import picocli.CommandLine.ParseResult;
  */
 final class ClusterRouter {
     /** The commands for which {@code -n selvedge} selects objects, as it does for kubectl. */
-    private static final List<String> OBJECT_COMMANDS =
-            List.of("get", "describe", "apply", "delete");
+    private static final List<String> OBJECT_COMMANDS = List.of("get", "describe");
 
     private final ClusterArguments given;
     private final InputStream in;
@@ -72,6 +72,13 @@ final class ClusterRouter {
     /** Runs the command and returns its exit code. */
     int execute() {
         root.setErr(writer(hints(err, false))).setOut(writer(out));
+        // Checked before parsing, because users pass the arguments of kubectl.
+        if (command.userObject() instanceof AbstractRolloutCommand
+                && given.words().stream().noneMatch(word -> word.matches("-h|--help"))) {
+            return CommandFailure.print(
+                    new CommandException(ExitCode.USAGE, LocalAuthorityPaths.USE_KUBECTL),
+                    root.getErr());
+        }
         var local = root.getExecutionStrategy();
         root.setExecutionStrategy(call -> {
             var helpCode = CommandLine.executeHelpRequest(call);
@@ -153,15 +160,6 @@ final class ClusterRouter {
                 var podOut = hints(out, true);
                 var podErr = hints(err, true)) {
             var pods = new AgentPods(client);
-            if (name.equals("apply") || name.equals("delete")) {
-                boolean replacesLab =
-                        !given.cluster().isGiven()
-                                && Selvedge.extension().commands().names().contains("lab");
-                var change =
-                        new ClusterManifestChange(
-                                client, replacesLab, parsed, writer(podOut), writer(podErr));
-                return name.equals("apply") ? change.apply(in) : change.delete(in);
-            }
             var forwarded = ForwardedCommand.of(call, in);
             var namespace = client.fabric8().getNamespace();
             if (name.matches("get|describe") && namespace != null && lacksNamespace(parsed)) {

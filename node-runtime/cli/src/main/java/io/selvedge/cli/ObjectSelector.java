@@ -13,7 +13,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The objects that an argument of {@code get}, {@code describe} or {@code delete} refers to.
+ * The objects that an argument of {@code get} or {@code describe} refers to.
  *
  * @param kind the name of the kind, as in a manifest
  * @param namespace null for all namespaces, and for a kind without namespaces
@@ -100,16 +100,6 @@ public record ObjectSelector(String kind, @Nullable String namespace, @Nullable 
         }
         return (namespace == null || fullName.startsWith(namespace + "/"))
                 && (name == null || name.equals(fullName.substring(fullName.indexOf('/') + 1)));
-    }
-
-    /** Returns {@code KIND/NAME} or {@code KIND/NAMESPACE/NAME}, with the default namespace. */
-    String target() {
-        if (name == null) {
-            throw usage("specify the name of the %s".formatted(kind));
-        }
-        return KindNames.isNamespaced(kind)
-                ? "%s/%s/%s".formatted(kind, Objects.requireNonNullElse(namespace, "default"), name)
-                : kind + "/" + name;
     }
 
     /** Returns the error for a name that matches none of the given full names of this kind. */

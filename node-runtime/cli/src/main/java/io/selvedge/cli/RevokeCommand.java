@@ -135,9 +135,7 @@ final class RevokeCommand implements Callable<Integer> {
                                 + " selvedge invite %s")
                         .formatted(node.name(), node.name()));
         nextSteps.add(
-                "to remove the node completely, remove it from its Communities,"
-                        + " then run: selvedge delete node/"
-                        + node.name());
+                "to remove the node completely, remove it from its Communities, and then delete its Node");
         return nextSteps;
     }
 }

@@ -52,7 +52,7 @@ final class ValidateCommand implements Callable<Integer> {
             return ValidationResult.of(manifests.location());
         }
         return manifests.isSpecified()
-                ? ValidationResult.of(ProposedChange.of(manifests.location(), path, null))
+                ? ValidationResult.of(ProposedChange.preview(manifests.location(), path, null))
                 : ValidationResult.standalone(path);
     }
 }

@@ -88,10 +88,10 @@ class ClusterRouterTest {
     }
 
     @Test
-    void deleteRejectsNamesThatWouldChangeThePathOfTheRequest() {
-        assertFails("delete community .", 2, "invalid name '.'");
-        assertFails("delete pod ..", 2, "invalid name '..'");
-        assertFails("delete pod ../web", 2, "invalid namespace '..'");
+    void applyAndDeleteReferToKubectl() {
+        assertFails("apply -f a.yaml -n shop", 2, "'kubectl apply'");
+        assertFails("delete community line-1", 2, "status --wait");
+        assertThat(run("apply --help").code()).isZero();
         assertThat(server.requests).isEmpty();
     }
 
@@ -268,14 +268,6 @@ class ClusterRouterTest {
         assertThat(run("revoke -y edge1").out()).isEqualTo("pod-cloud1: revoke -y edge1\n");
         assertThat(run("revoke edge1 --yes=false").code()).isEqualTo(2);
         assertThat(run("revoke edge1 --dry-run=server").code()).isZero();
-    }
-
-    @Test
-    void applyWarnsIfTheAuthorityCannotCheckTheChange() throws IOException {
-        program("selvedge", "[ $1 = diff ] && { echo too old; exit 1; }; echo {}");
-        var community = "{apiVersion: fabedge.io/v1alpha1, kind: Community, metadata: {name: a}}";
-        assertThat(run("apply -f -", community).err())
-                .contains("warning: the authority cannot check this change: too old");
     }
 
     @Test

@@ -144,35 +144,27 @@ class ManifestsCommandsTest {
                         "1 tunnel removed, 1 tunnel changed, 2 firewall rules removed; applied on all 4 affected nodes\n")
                 .contains(": selvedge get --config " + demo.config());
 
-        assertThat(run("delete", "community/line-2")).as("%s", err).isZero();
+        var file = demo.manifests().resolve("communities.yaml");
+        assertThat(run("delete", "communities.yaml", "--dry-run=client")).as("%s", err).isZero();
+        assertThat(out.toString()).contains("nothing was changed", "Community line-2 deleted");
+        assertThat(file).exists();
+        assertThat(run("delete", "communities.yaml")).as("%s", err).isZero();
         assertThat(out.toString())
-                .contains("1 firewall rule removed; applied on all ")
-                .contains("  - in communities.yaml: Community line-2 deleted\n");
-        assertThat(Files.readString(demo.manifests().resolve("communities.yaml")))
-                .contains("line-1")
-                .doesNotContain("line-2");
+                .contains(
+                        "removed; applied on all ",
+                        "  - in communities.yaml: Community line-1 deleted");
+        assertThat(file).doesNotExist();
     }
 
     @Test
-    void applyReplacesEditedObjectInItsOriginalFile() throws IOException {
+    void applyRejectsObjectThatAnotherFileDeclares() throws IOException {
         assertThat(run("get", "community", "line-1", "-o", "yaml")).isZero();
         var file = directory.resolve("mine.yaml");
         Files.writeString(file, out.toString().replace("- beijing.edge4\n", ""));
 
-        assertThat(run("diff", file.toString())).as("%s", err).isZero();
-        assertThat(out.toString())
-                .contains("1 tunnel removed, 1 tunnel changed, 2 firewall rules removed");
-        assertThat(run("apply", "-f", file.toString())).as("%s", err).isZero();
-        assertThat(out.toString()).contains("  - in communities.yaml: Community line-1 replaced\n");
-
-        var communities = DemoCloudNode.text("communities.yaml");
+        assertThat(run("apply", "-f", file.toString())).isEqualTo(ExitCode.REFUSED.code());
+        assertThat(err.toString()).contains("line-1", "communities.yaml");
         assertThat(demo.manifests().resolve("mine.yaml")).doesNotExist();
-        assertThat(Files.readString(demo.manifests().resolve("communities.yaml")))
-                .startsWith("# ")
-                .startsWith(communities.substring(0, communities.indexOf('\n')))
-                .endsWith(communities.substring(communities.indexOf("---\n")));
-        assertThat(run("get", "community", "line-1")).isZero();
-        assertThat(out.toString()).contains("communities.yaml:5 ");
     }
 
     @Test
@@ -248,11 +240,10 @@ class ManifestsCommandsTest {
         "get node egde1, 5, did you mean edge1?",
         "get pod shop/db -n other, 2, only once",
         "describe pod undeclared -n shop, 5, not found in the namespace shop",
-        "delete community, 2, specify the name",
-        "delete tunnel edge1:edge2, 2, cannot be deleted",
-        "delete svcim shop/till, 2, delete the ServiceExports",
-        "delete comm line-1 line-9, 5, line-9 not found",
-        "delete comm line-1 --dry-run=maybe, 2, invalid --dry-run value"
+        "apply -f -, 2, save it to a file",
+        "delete community/line-1, 5, remove it from its file",
+        "diff --delete community/line-9, 5, line-9 not found",
+        "delete communities.yaml --dry-run=maybe, 2, invalid --dry-run value"
     })
     void explainsInvalidSelection(String typed, int code, String message) {
         assertThat(run(typed.split(" "))).isEqualTo(code);
@@ -307,24 +298,11 @@ class ManifestsCommandsTest {
         assertThat(JsonSchemas.violations("get.schema.json", out.toString())).isEmpty();
     }
 
-    @Test
-    void deletesByKindAndNameUnlessItIsADryRun() throws IOException {
-        var shop = Files.writeString(demo.manifests().resolve("shop.yaml"), SHOP);
-        for (var option : List.of("--dry-run", "--dry-run=client")) {
-            assertThat(run("delete", option, "po", "web1", "web2", "-n", "shop")).isZero();
-            assertThat(out.toString()).contains("nothing was changed", "Pod shop/web2 deleted");
-            assertThat(shop).hasContent(SHOP);
-        }
-        assertThat(run("delete", "po", "web1")).isEqualTo(ExitCode.NOT_FOUND.code());
-        assertThat(run("delete", "po", "web1", "web2", "-n", "shop", "--dry-run=none")).isZero();
-        assertThat(shop).content().contains("web4").doesNotContain("web1", "web2");
-    }
-
     @ParameterizedTest
     @CsvSource({
         "apply -f D/communities.yaml --config C",
         "revoke edge1 --config C",
-        "invite --config C",
+        "invite --tokens edge1 --config C",
         "cluster invite shanghai --config C",
         "authority rollover --config C",
         "authority certify --config C",
@@ -392,13 +370,12 @@ class ManifestsCommandsTest {
         assertThat(run("get", typed, "-o", "json")).isZero();
         assertThat(JsonSchemas.violations("get.schema.json", out.toString())).isEmpty();
 
-        assertThat(run("get", typed, name, "-o", "yaml")).isZero();
-        var mine = write("mine.yaml", out.toString().replace(value, edited));
+        var mine = write("shop.yaml", Files.readString(Path.of(all)).replace(value, edited));
         assertThat(run("apply", "-f", mine)).as("%s", err).isZero();
-        assertThat(out.toString()).contains("in shop.yaml: " + kind + " " + name + " replaced\n");
+        assertThat(out.toString()).contains(kind + " " + name + " replaced");
 
-        assertThat(run("delete", typed + "/" + name)).as("%s", err).isZero();
-        assertThat(out.toString()).contains("in shop.yaml: " + kind + " " + name + " deleted\n");
+        assertThat(run("delete", "shop.yaml")).as("%s", err).isZero();
+        assertThat(out.toString()).contains(kind + " " + name + " deleted");
         assertThat(run("get", typed, name)).isEqualTo(ExitCode.NOT_FOUND.code());
     }
 

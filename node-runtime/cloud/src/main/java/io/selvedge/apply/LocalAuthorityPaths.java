@@ -31,6 +31,10 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param key the file with the authority's record signing key
  */
 public record LocalAuthorityPaths(NodeSettings node, AuthorityDirectories directories, Path key) {
+    /** The error for a command that changes manifest files, if the fabric has none. */
+    public static final String USE_KUBECTL =
+            "this fabric reads its desired state from Kubernetes; change it with 'kubectl apply' or 'kubectl delete', and then wait for the nodes with 'selvedge status --wait'";
+
     /** Reads the locations from the configuration file of the cloud node. */
     public static LocalAuthorityPaths of(Path config) {
         var node = NodeSettings.load(config);
@@ -54,12 +58,7 @@ public record LocalAuthorityPaths(NodeSettings node, AuthorityDirectories direct
 
     public ManifestDirectory manifests() {
         if (directories.cluster() != null) {
-            throw new CommandException(
-                    ExitCode.USAGE,
-                    "this fabric reads its desired state from Kubernetes. View it"
-                            + " with 'kubectl get nodes,communities,fabrics' and change it"
-                            + " with 'kubectl apply'; in a lab, use 'selvedge lab kubectl --"
-                            + " ...'");
+            throw new CommandException(ExitCode.USAGE, USE_KUBECTL);
         }
         return new ManifestDirectory(directories.intent());
     }

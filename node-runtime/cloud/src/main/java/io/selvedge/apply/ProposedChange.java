@@ -6,6 +6,8 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.dryrun.DryRun;
 import io.selvedge.dryrun.DryRunResult;
+import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.directory.DirectorySnapshot;
@@ -42,47 +44,89 @@ public record ProposedChange(
     private static final String KUBERNETES = "Kubernetes";
 
     /**
-     * Proposes to add or to remove manifests. Exactly one of {@code put} and {@code remove} must be
-     * non-null.
+     * Proposes to add or to remove manifest files. Exactly one of {@code put} and {@code remove}
+     * must be non-null.
      *
-     * @param put a file or directory to add, or {@code -} for standard input; objects that another
-     *     file already declares are replaced in that file
-     * @param remove the name of a file to delete, or one object as {@code KIND/NAME}
+     * @param put a file or a directory of files, which replace the files with the same names
+     * @param remove the name of a file to delete
      */
     public static ProposedChange of(
             LocalAuthorityPaths location, @Nullable Path put, @Nullable String remove)
             throws IOException {
         var before = location.manifests().snapshot();
         requireOne(put, remove);
-        return of(
-                location,
-                before,
-                put == null
-                        ? ManifestRemovalPlanner.of(Objects.requireNonNull(remove), before)
-                        : ManifestObjectReplacer.of(ManifestInputReader.of(put, before), before));
+        if (put != null) {
+            if (ManifestInputReader.isPiped(put)) {
+                throw new CommandException(
+                        ExitCode.USAGE,
+                        "standard input cannot be applied, because the name of a file decides which manifests it replaces; save it to a file first");
+            }
+            return of(location, before, ManifestChange.adding(put));
+        }
+        var file = String.valueOf(Path.of(Objects.requireNonNull(remove)).getFileName());
+        if (before instanceof DirectorySnapshot.Complete(var files, var tooLong)
+                && !files.containsKey(file)
+                && !tooLong.contains(file)) {
+            throw new CommandException(
+                    ExitCode.NOT_FOUND,
+                    "manifest file %s not found; the existing files are: %s. To delete a single object, remove it from its file and apply that file"
+                            .formatted(file, String.join(", ", files.keySet())));
+        }
+        return of(location, before, ManifestChange.removing(file));
     }
 
     /**
      * Proposes a change that is only predicted and never written. If the source is Kubernetes, the
      * change is applied to the objects that the authority last accepted from the API server.
+     *
+     * @param put a file, a directory, or {@code -} for standard input
+     * @param remove the name of a file, or one object as {@code KIND/NAME}
      */
     public static ProposedChange preview(
             LocalAuthorityPaths location, @Nullable Path put, @Nullable String remove)
             throws IOException {
-        if (location.directories().cluster() == null) {
-            return of(location, put, remove);
-        }
         requireOne(put, remove);
+        var change = put == null ? ManifestChange.NONE : ManifestInputReader.of(put);
         var effective = location.effectiveIntent();
-        var stored = new StoredClusterObjects(effective.accepted());
-        var change = put == null ? ManifestChange.NONE : StoredClusterObjects.input(put);
+        var name = KUBERNETES;
+        DeclaredObjects before;
+        DeclaredObjects after;
+        if (location.directories().cluster() != null) {
+            var stored = new StoredClusterObjects(effective.accepted());
+            before = stored.with(ManifestChange.NONE);
+            after = remove == null ? stored.with(change) : without(before, remove);
+        } else if (remove == null) {
+            return of(location, change);
+        } else if (KindNames.canonical(remove.split("/", 2)[0]) == null) {
+            return of(location, null, remove);
+        } else {
+            name = location.manifests().name();
+            before = location.manifests().declared();
+            after = without(before, remove);
+        }
         return new ProposedChange(
                 location,
                 ManifestInputReader.EMPTY,
                 change,
-                effective.preview(KUBERNETES, stored.with(ManifestChange.NONE)),
-                effective.preview(
-                        KUBERNETES, remove == null ? stored.with(change) : stored.without(remove)));
+                effective.preview(name, before),
+                effective.preview(name, after));
+    }
+
+    /** Returns the objects without the one that is given as {@code KIND/NAME}. */
+    private static DeclaredObjects without(DeclaredObjects objects, String target) {
+        var parts = target.split("/", 2);
+        var kind = KindNames.canonical(parts[0]);
+        if (kind != null && objects instanceof DeclaredObjects.Snapshot(var all, var rejections)) {
+            var key = DeclaredObject.key(kind, parts[parts.length - 1]);
+            var rest = all.stream().filter(each -> !each.key().equals(key)).toList();
+            if (rest.size() < all.size()) {
+                return new DeclaredObjects.Snapshot(rest, rejections);
+            }
+        }
+        throw new CommandException(
+                ExitCode.NOT_FOUND,
+                "%s not found among the valid objects; use KIND/NAME or KIND/NAMESPACE/NAME"
+                        .formatted(target));
     }
 
     private static void requireOne(@Nullable Path put, @Nullable String remove) {
@@ -91,24 +135,6 @@ public record ProposedChange(
                     ExitCode.USAGE,
                     "specify either manifests to apply or something to delete, but not both");
         }
-    }
-
-    /**
-     * Proposes to delete the objects that the given manifests list, from whichever files declare
-     * them.
-     */
-    public static ProposedChange without(LocalAuthorityPaths location, Path manifests)
-            throws IOException {
-        var named = ManifestInputReader.standalone(manifests);
-        var before = location.manifests().snapshot();
-        return of(location, before, ManifestRemovalPlanner.ofAll(named, before));
-    }
-
-    /** Proposes to delete the objects that are given as {@code KIND/NAME}. */
-    public static ProposedChange withoutObjects(
-            LocalAuthorityPaths location, List<String> targets) {
-        var before = location.manifests().snapshot();
-        return of(location, before, ManifestRemovalPlanner.ofTargets(targets, before));
     }
 
     public static ProposedChange of(LocalAuthorityPaths location, ManifestChange change) {

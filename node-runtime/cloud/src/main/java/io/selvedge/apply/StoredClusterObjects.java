@@ -11,8 +11,6 @@ import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.directory.ManifestChange;
 import io.selvedge.intent.manifest.ManifestReader;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -29,10 +27,6 @@ record StoredClusterObjects(List<DeclaredObject> objects) {
         }
     }
 
-    static ManifestChange input(Path path) throws IOException {
-        return new ManifestChange(ManifestInputReader.standalone(path).files(), new TreeSet<>());
-    }
-
     /** Returns the objects after those of the given files were added or have replaced them. */
     Snapshot with(ManifestChange change) {
         var files = new DirectorySnapshot.Complete(change.put(), new TreeSet<>());
@@ -41,7 +35,7 @@ record StoredClusterObjects(List<DeclaredObject> objects) {
                         files.files().keySet().stream()
                                 .map(file ->
                                         ManifestReader.read(
-                                                file, ManifestText.of(files, file).text(), true))
+                                                file, ManifestInputReader.text(files, file), true))
                                 .toList());
         var keys = new HashSet<String>();
         added.declarations().forEach(each -> keys.add(each.key()));
@@ -51,20 +45,6 @@ record StoredClusterObjects(List<DeclaredObject> objects) {
         return new Snapshot(
                 all,
                 added.rejections().stream().map(StoredClusterObjects::ignoreOtherKind).toList());
-    }
-
-    /** Returns the objects without the one that is given as {@code KIND/NAME}. */
-    Snapshot without(String target) {
-        var key = ManifestRemovalPlanner.key(target);
-        var rest = objects.stream().filter(each -> !each.key().equals(key)).toList();
-        if (rest.size() == objects.size()) {
-            throw new CommandException(
-                    ExitCode.NOT_FOUND,
-                    ("%s not found among the Kubernetes objects that the authority has accepted;"
-                                    + " use KIND/NAME or KIND/NAMESPACE/NAME")
-                            .formatted(target));
-        }
-        return new Snapshot(rest, List.of());
     }
 
     /** Turns the error for a kind such as Deployment into a warning, as Kubernetes accepts it. */

@@ -59,8 +59,8 @@ class RolloutTest {
         var config = Files.writeString(demo.config().resolveSibling("cluster.conf"), ofCluster);
 
         assertThatThrownBy(() ->
-                        ProposedChange.of(LocalAuthorityPaths.of(config), null, "community/line-1"))
-                .hasMessageContaining("kubectl get nodes,communities,fabrics");
+                        ProposedChange.of(LocalAuthorityPaths.of(config), null, "communities.yaml"))
+                .hasMessageContaining("kubectl apply");
     }
 
     @Test
@@ -105,7 +105,7 @@ class RolloutTest {
         assertThat(demo.manifests().resolve("communities.yaml")).hasContent(text);
 
         assertRejected(
-                ProposedChange.of(location, null, "node/edge1"),
+                ProposedChange.preview(location, null, "node/edge1"),
                 ExitCode.REFUSED,
                 "because it would make other files invalid:\n  communities.yaml:7:13: spec.members[0]: Node edge1 does not exist");
         assertThat(demo.manifests().resolve("nodes.yaml"))

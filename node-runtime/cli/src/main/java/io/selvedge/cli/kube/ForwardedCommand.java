@@ -15,10 +15,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -72,7 +70,7 @@ public final class ForwardedCommand {
     private byte[] input = new byte[0];
     private @Nullable Path output;
 
-    public ForwardedCommand(List<String> arguments) {
+    private ForwardedCommand(List<String> arguments) {
         this.arguments = new ArrayList<>(arguments);
     }
 
@@ -105,28 +103,6 @@ public final class ForwardedCommand {
     /** Adds an option directly after the name of a top-level command. */
     public void addOption(String option) {
         arguments.add(1, option);
-    }
-
-    /** Sends manifest files, and adds their directory as the last argument. */
-    public void addManifests(Map<String, byte[]> manifests) {
-        manifests.forEach((name, content) ->
-                addContent(
-                        Path.of(name.replaceFirst("(?<!\\.ya?ml|\\.json)$", ".yaml")).getFileName(),
-                        content));
-        arguments.add(".");
-    }
-
-    /** Reads a manifest file, a directory of manifests or, for {@code -}, the standard input. */
-    public static Map<String, byte[]> readManifests(Path path, InputStream stdin)
-            throws IOException {
-        if (path.toString().equals("-")) {
-            return Map.of("stdin", read(stdin, "the standard input"));
-        }
-        var manifests = new LinkedHashMap<String, byte[]>();
-        for (var file : Files.isDirectory(path) ? manifestsIn(path) : List.of(path)) {
-            manifests.put(file.toString(), read(file));
-        }
-        return manifests;
     }
 
     /** Runs the command, streams its output, and returns its exit code. */
