@@ -88,7 +88,7 @@ public final class DeniedTrafficExplainer {
                                 + " with the members %s.%s and %1$s.%s, then run 'selvedge apply' (or"
                                 + " 'kubectl apply' if the manifests are stored in Kubernetes)")
                         .formatted(cluster, here.name(), there.name())
-                : ("put both nodes in the same Community: add %2$s.%3$s to the members of Community %1$s, with 'kubectl edit community %1$s' or in its manifest file")
+                : "put both nodes in the same Community: add %2$s.%3$s to the members of Community %1$s, with 'kubectl edit community %1$s' or in its manifest file"
                         .formatted(member.communities().first(), cluster, joining.name());
     }
 

@@ -51,7 +51,7 @@ final class LabOption extends LabSelector {
         if (authority.isPresent()) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    "lab hosts can reach this command only on the lab's cloud node: use 'selvedge lab add', or prefix the command with 'selvedge lab exec %s --lab %s --'"
+                    "this command needs the network of the lab's cloud node: prefix it with 'selvedge lab exec %s --lab %s --'"
                             .formatted(authority.get(), lab()));
         }
     }

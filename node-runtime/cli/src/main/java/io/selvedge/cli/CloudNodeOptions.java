@@ -3,10 +3,13 @@
 package io.selvedge.cli;
 
 import io.selvedge.apply.LocalAuthorityPaths;
+import io.selvedge.cli.kube.ProgressPoller;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.OnlineGrantAwaiter;
 import io.selvedge.node.settings.NodeSettings;
+import java.io.IOException;
+import java.io.PrintWriter;
 import java.time.Duration;
 import picocli.CommandLine.Mixin;
 
@@ -43,12 +46,17 @@ final class CloudNodeOptions {
                 runningAuthority(location.node()));
     }
 
-    /**
-     * Fails if the command targets a lab (a local test fabric) but runs outside the network
-     * namespace of the lab's cloud node. Joining lab hosts can connect only to a server in that
-     * namespace.
-     */
-    void requireNodeNetwork() {
-        manifests.requireLabNetwork();
+    /** Waits until the node has opened the join port for a new invitation, or prints a warning. */
+    static void awaitJoinPort(NodeEnrollment enrollment, PrintWriter err)
+            throws IOException, InterruptedException {
+        var poller = new ProgressPoller(Duration.ofMillis(100), Duration.ofSeconds(10));
+        while (!enrollment.authority().invitations().isServed()) {
+            if (!poller.pause()) {
+                err.println(
+                        "warning: the cloud node is not serving the join port yet; start the node, or run 'selvedge doctor'");
+                err.flush();
+                return;
+            }
+        }
     }
 }

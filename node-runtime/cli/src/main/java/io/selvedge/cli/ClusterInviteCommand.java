@@ -103,16 +103,7 @@ final class ClusterInviteCommand extends ClusterChangingSubcommand {
         }
         declare(location, enrollment);
         var token = invitations.invite(name, server, validity, Instant.now());
-        if (!await(invitations::isServed)) {
-            warn(
-                    "the cloud node is not serving the join port yet; start the node, or run 'selvedge doctor'");
-        }
-        var conflict =
-                invitations.portConflict(
-                        NodeSettings.port(location.node().all(), "authority.tokens.port"));
-        if (!conflict.isEmpty()) {
-            warn(conflict);
-        }
+        CloudNodeOptions.awaitJoinPort(enrollment, spec.commandLine().getErr());
         var member = enrollment.authority().clusterSet().read().state().members().get(name);
         if (member != null && !member.removed()) {
             warn(

@@ -8,28 +8,21 @@ import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonFieldReader;
-import io.selvedge.enrollment.ClusterInvitations;
 import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.InvitationState;
-import io.selvedge.enrollment.JoinListener;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.TokenAdmission;
 import io.selvedge.enrollment.TokenSettings;
 import io.selvedge.join.ClusterToken;
-import io.selvedge.membership.TlsContexts;
-import io.selvedge.membership.TlsStores;
+import io.selvedge.join.Invitation;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
-import java.util.Collections;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -49,8 +42,7 @@ import picocli.CommandLine.Spec;
         description = {
             "Create one-time invitations that let hosts join the fabric, and wait"
                     + " for the hosts to join.",
-            "The command serves join requests from new nodes until all invitations are used or"
-                    + " expired. Without NAME, it resumes serving the existing invitations."
+            "The cloud node serves the join requests, so the invitations remain valid if you stop the command."
         },
         footer = {
             "Run this on the cloud node that reads the manifests:",
@@ -82,19 +74,11 @@ final class InviteCommand implements Callable<Integer> {
 
     @Option(
             names = "--address",
-            paramLabel = "HOST",
+            paramLabel = "HOST[:PORT]",
             description =
                     "Address at which new nodes reach this host (default: its"
                             + " public addresses in the manifests).")
     private List<String> addresses = List.of();
-
-    @Option(
-            names = "--port",
-            paramLabel = "PORT",
-            description =
-                    "TCP port for join requests (default: the authority.tokens.port"
-                            + " setting, 7949).")
-    private int port;
 
     @Option(
             names = "--tokens",
@@ -110,74 +94,33 @@ final class InviteCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        node.requireNodeNetwork();
+        if (names.isEmpty() && !tokens) {
+            throw new CommandException(ExitCode.USAGE, "specify the nodes to invite, or --tokens");
+        }
         var settings = node.settings();
         var enrollment = node.enrollment();
-        int configuredPort = NodeSettings.port(settings.all(), "authority.tokens.port");
-        if (port == 0) {
-            port = configuredPort;
-        } else if (port != configuredPort
-                && (settings.all().getBoolean("authority.tokens.accepted")
-                        || new ClusterInvitations(enrollment.authority())
-                                .isAnyPending(Instant.now()))) {
-            throw new CommandException(
-                    ExitCode.USAGE,
-                    "the running node already serves join requests on port %d; omit --port"
-                            .formatted(configuredPort));
-        }
-        if (dryRun.isSet() && !(tokens && names.isEmpty())) {
+        if (dryRun.isSet() && !names.isEmpty()) {
             return preview(settings, enrollment);
         }
         if (tokens) {
             return printTokenJoinCommand(settings, enrollment);
         }
-        if (names.isEmpty() && pendingNodes(enrollment).isEmpty()) {
-            out().println(
-                            "there are no pending invitations; to create one, run: selvedge invite NAME");
-            return ExitCode.DONE.code();
-        }
-        // Listen before printing the invitations, so that no host connects too early.
-        var listener = listen(settings, enrollment);
-        try {
-            if (!names.isEmpty()) {
-                invite(settings, enrollment);
-            }
-            boolean allJoined = true;
-            var pendingNodes = pendingNodes(enrollment);
-            pendingNodes.addAll(names);
-            while (!pendingNodes.isEmpty()) {
-                if (listener == null) {
-                    listener = listen(settings, enrollment);
-                }
-                Thread.sleep(POLL_INTERVAL);
-                var stillPending = pendingNodes(enrollment);
-                pendingNodes.removeAll(stillPending);
-                for (var name : pendingNodes) {
-                    allJoined &=
-                            reportOutcome(name, enrollment)
-                                    || (!names.isEmpty() && !names.contains(name));
-                }
-                if (listener == null && !names.isEmpty()) {
-                    stillPending.retainAll(
-                            names); // Another invite process is serving join requests, so wait only
-                    // for the nodes that this command invited.
-                } else if (!Collections.disjoint(pendingNodes, names)
-                        && Collections.disjoint(stillPending, names)
-                        && !stillPending.isEmpty()) {
-                    out().printf(
-                                    "still waiting for %s to join; if you stop this"
-                                            + " command, run 'selvedge invite' to resume%n",
-                                    String.join(", ", stillPending));
+        invite(settings, enrollment);
+        boolean allJoined = true;
+        var waiting = new TreeSet<>(names);
+        while (!waiting.isEmpty()) {
+            Thread.sleep(POLL_INTERVAL);
+            for (var name : List.copyOf(waiting)) {
+                var invited = enrollment.authority().invitations().of(name).orElse(null);
+                if (invited == null || !invited.isPending(Instant.now())) {
+                    out().println(outcome(name, invited));
                     out().flush();
+                    allJoined &= invited != null && invited.hasJoined();
+                    waiting.remove(name);
                 }
-                pendingNodes = stillPending;
-            }
-            return allJoined ? ExitCode.DONE.code() : ExitCode.FAILED.code();
-        } finally {
-            if (listener != null) {
-                listener.close();
             }
         }
+        return (allJoined ? ExitCode.DONE : ExitCode.FAILED).code();
     }
 
     private int preview(NodeSettings settings, NodeEnrollment enrollment) throws IOException {
@@ -190,26 +133,7 @@ final class InviteCommand implements Callable<Integer> {
             issuer(settings, enrollment)
                     .requireInvitable(name, DurationArgument.parse(valid), Instant.now());
         }
-        return dryRun.report(
-                out(),
-                names.isEmpty()
-                        ? "would serve %d pending invitations"
-                                .formatted(pendingNodes(enrollment).size())
-                        : "would invite %s for %s".formatted(nodes, valid));
-    }
-
-    /**
-     * Returns the names of all nodes with a pending invitation, including invitations that other
-     * processes created.
-     */
-    private static SortedSet<String> pendingNodes(NodeEnrollment enrollment) throws IOException {
-        var pendingNodes = new TreeSet<String>();
-        for (var invited : enrollment.authority().invitations().all().values()) {
-            if (invited.isPending(Instant.now())) {
-                pendingNodes.add(invited.node());
-            }
-        }
-        return pendingNodes;
+        return dryRun.report(out(), "would invite %s for %s".formatted(nodes, valid));
     }
 
     private int printTokenJoinCommand(NodeSettings settings, NodeEnrollment enrollment)
@@ -248,24 +172,38 @@ final class InviteCommand implements Callable<Integer> {
             throws IOException {
         return new InvitationIssuer(
                 enrollment,
-                joinAddresses(settings.name(), enrollment),
+                joinAddresses(settings, enrollment),
                 NodeIdentity.load(settings.enrollment()).grant().ikeKey());
     }
 
-    private void invite(NodeSettings settings, NodeEnrollment enrollment) throws IOException {
+    private void invite(NodeSettings settings, NodeEnrollment enrollment)
+            throws IOException, InterruptedException {
         var issuer = issuer(settings, enrollment);
         var time = DurationArgument.parse(valid);
+        var invitations = new ArrayList<Invitation>();
         for (var name : names) {
-            var invitation = issuer.invite(name, time, Instant.now());
+            issuer.requireInvitable(name, time, Instant.now());
+        }
+        for (var name : names) {
+            invitations.add(issuer.invite(name, time, Instant.now()));
+        }
+        // Wait before printing the invitations, so that no host connects too early.
+        CloudNodeOptions.awaitJoinPort(enrollment, spec.commandLine().getErr());
+        for (var invitation : invitations) {
             out().printf(
                             "the invitation for %s is valid until %s; run this on"
                                     + " its host as root:%n%n  selvedge join %s%n%n",
-                            name, JsonFieldReader.time(invitation.expiresAt()), invitation.token());
+                            invitation.node(),
+                            JsonFieldReader.time(invitation.expiresAt()),
+                            invitation.token());
         }
         out().flush();
     }
 
-    private List<String> joinAddresses(String self, NodeEnrollment enrollment) throws IOException {
+    private List<String> joinAddresses(NodeSettings settings, NodeEnrollment enrollment)
+            throws IOException {
+        var self = settings.name();
+        int port = NodeSettings.port(settings.all(), "authority.tokens.port");
         var hosts =
                 addresses.isEmpty()
                         ? InvitationIssuer.hosts(self, enrollment.effectiveIntent())
@@ -278,28 +216,6 @@ final class InviteCommand implements Callable<Integer> {
                             .formatted(self));
         }
         return hosts.stream().map(host -> ClusterToken.address(host, port)).toList();
-    }
-
-    /**
-     * Starts serving join requests. Returns null if another process is already listening, in which
-     * case that process serves all invitations.
-     */
-    private @Nullable JoinListener listen(NodeSettings settings, NodeEnrollment enrollment)
-            throws IOException {
-        return JoinListener.open(
-                new InetSocketAddress(port),
-                TlsContexts.of(TlsStores.in(settings.enrollment())),
-                enrollment,
-                TokenAdmission.NONE,
-                InstantSource.system());
-    }
-
-    /** Prints the outcome of a node's invitation, and returns whether the node joined. */
-    private boolean reportOutcome(String name, NodeEnrollment enrollment) throws IOException {
-        var invited = enrollment.authority().invitations().of(name).orElse(null);
-        out().println(outcome(name, invited));
-        out().flush();
-        return invited != null && invited.hasJoined();
     }
 
     private static String outcome(String name, @Nullable InvitationState invited) {

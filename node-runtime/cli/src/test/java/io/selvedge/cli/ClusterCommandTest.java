@@ -12,8 +12,6 @@ import io.selvedge.authority.clusterset.JoinedMember;
 import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.DirectoryLock;
-import io.selvedge.enrollment.AuthorityDirectory;
-import io.selvedge.enrollment.ClusterInvitations;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.node.settings.NodeIdentity;
@@ -116,21 +114,6 @@ class ClusterCommandTest {
             assertThat(run(ExitCode.DONE, invite + " --translate-cidrs")).isEqualTo(first);
         }
         assertThat(manifest).content().contains("translateCIDRs: true");
-    }
-
-    @Test
-    void warnsIfAnInviteCommandServesAnotherPort() throws IOException {
-        var invite = "cluster invite shanghai --address 127.0.0.1:1" + createCluster("beijing");
-        var directory = Files.createDirectories(temp.resolve("beijing/authority/invitations"));
-        var invitations =
-                new ClusterInvitations(new AuthorityDirectory(temp.resolve("beijing/authority")));
-        Files.writeString(directory.resolve(".port"), "8000");
-        assertThat(invitations.portConflict(7949)).as("after the command has ended").isEmpty();
-        try (var _ = DirectoryLock.tryAcquire(directory)) {
-            assertThat(invitations.portConflict(8000)).isEmpty();
-            assertThat(run(ExitCode.DONE, invite))
-                    .contains("warning: port 7949 is closed while", "serves port 8000");
-        }
     }
 
     @Test

@@ -5,13 +5,18 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.authority.OfflineAuthorityRunner;
 import io.selvedge.authority.OfflineAuthorityRunner.Result.Enrolled;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityDirectory;
+import io.selvedge.enrollment.JoinListener;
+import io.selvedge.enrollment.TokenAdmission;
 import io.selvedge.join.Invitation;
+import io.selvedge.membership.TlsContexts;
+import io.selvedge.membership.TlsStores;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.testing.JsonSchemas;
@@ -20,11 +25,13 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
-import java.net.ServerSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
@@ -48,6 +55,7 @@ class InviteCommandTest {
     @TempDir Path temp;
     private final CountDownLatch firstPublished = new CountDownLatch(1);
     private @Nullable Thread authority;
+    private JoinListener listener;
 
     @BeforeEach
     void createFabric() throws IOException, InterruptedException {
@@ -77,10 +85,20 @@ class InviteCommandTest {
                         .formatted(temp));
         authority = Thread.ofVirtual().start(this::runAuthority);
         firstPublished.await();
+        listener =
+                Objects.requireNonNull(
+                        JoinListener.open(
+                                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                                TlsContexts.of(TlsStores.in(temp.resolve("cloud1"))),
+                                CloudNodeOptions.enrollment(
+                                        LocalAuthorityPaths.of(temp.resolve("node.conf"))),
+                                TokenAdmission.NONE,
+                                InstantSource.system()));
     }
 
     @AfterEach
-    void stopAuthority() throws InterruptedException {
+    void stopAuthority() throws IOException, InterruptedException {
+        listener.close();
         var running = Objects.requireNonNull(authority);
         running.interrupt();
         running.join();
@@ -92,10 +110,9 @@ class InviteCommandTest {
                 .containsPattern("cloud1 +granted")
                 .containsPattern("edge1 +declared");
         var output = new StringWriter();
-        int port = freePort();
+        int port = listener.port();
         var line =
-                "invite edge1 --address 127.0.0.1 --port %d --config %s/node.conf"
-                        .formatted(port, temp);
+                "invite edge1 --address 127.0.0.1:%d --config %s/node.conf".formatted(port, temp);
         // Avoid the common pool, because the authority's entities run there.
         var invite = new FutureTask<>(() -> execute(output, line));
         Thread.ofVirtual().start(invite);
@@ -129,15 +146,15 @@ class InviteCommandTest {
     @Test
     void invitationEnclosesIpv6AddressInBrackets() throws Exception {
         var output = new StringWriter();
-        int port = freePort();
+        int port = listener.port();
         var line =
-                "invite edge1 --address 2001:db8::1 --address 127.0.0.1 --port %d --config %s/node.conf"
+                "invite edge1 --address 2001:db8::1 --address 127.0.0.1:%d --config %s/node.conf"
                         .formatted(port, temp);
         var invite = new FutureTask<>(() -> execute(output, line));
         var thread = Thread.ofVirtual().start(invite);
         try {
             assertThat(Invitation.parse(token(output, invite)).addresses())
-                    .containsExactly("[2001:db8::1]:" + port, "127.0.0.1:" + port);
+                    .containsExactly("[2001:db8::1]:7949", "127.0.0.1:" + port);
         } finally {
             thread.interrupt();
             thread.join();
@@ -154,8 +171,8 @@ class InviteCommandTest {
                 .contains("use a value such as 30m, 12h or 2d");
         assertThat(run(ExitCode.USAGE, "join selvedge-join-YXNr --folder %s/edge1"))
                 .contains("copy the entire token that 'selvedge invite' printed");
-        assertThat(run(ExitCode.DONE, "invite --config %s/node.conf"))
-                .contains("there are no pending invitations");
+        assertThat(run(ExitCode.USAGE, "invite --config %s/node.conf"))
+                .contains("specify the nodes to invite");
     }
 
     /**
@@ -202,12 +219,6 @@ class InviteCommandTest {
             Thread.sleep(Duration.ofMillis(20));
         }
         throw new AssertionError(output.toString());
-    }
-
-    private static int freePort() throws IOException {
-        try (var socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
-        }
     }
 
     private String run(ExitCode expected, String line) {

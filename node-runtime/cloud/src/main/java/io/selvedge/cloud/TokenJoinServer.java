@@ -6,6 +6,7 @@ import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.ClusterInvitations;
 import io.selvedge.enrollment.JoinListener;
 import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.PendingInvitationCache;
 import io.selvedge.enrollment.TokenAdmission;
 import io.selvedge.enrollment.TokenSettings;
 import io.selvedge.kube.token.TokenReviews;
@@ -25,8 +26,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the join port: permanently if hosts can join with Kubernetes tokens, and otherwise while a
- * cluster token is pending. Runs until interrupted, and retries if the port is in use.
+ * Serves the join port: permanently if hosts can join with Kubernetes tokens, and otherwise while
+ * an invitation or a cluster token is pending. Runs until interrupted, and retries if the port is
+ * in use.
  *
  * @param settings null if hosts cannot join with Kubernetes tokens
  */
@@ -46,8 +48,10 @@ record TokenJoinServer(
                 settings == null
                         ? null
                         : new TokenReviews(settings, host.identity().subject().cluster())) {
+            var invitations = new PendingInvitationCache(enrollment.authority().invitations());
             while (true) {
                 serve(
+                        invitations,
                         reviews == null
                                 ? TokenAdmission.NONE
                                 : new TokenAdmission(reviews, reviews, intent));
@@ -59,24 +63,11 @@ record TokenJoinServer(
     }
 
     /** Serves join requests for as long as the port is needed. */
-    private void serve(TokenAdmission admission) throws InterruptedException {
-        try (var listener = isNeeded() ? listen(admission) : null) {
-            // Without Kubernetes tokens, a running 'selvedge invite' serves all requests.
-            if (listener == null && settings != null) {
-                throw new IOException(
-                        "the port is in use by 'selvedge invite'; stop that command"
-                                + " (its invitations remain valid)");
-            }
-            var conflict =
-                    listener == null && isNeeded()
-                            ? new ClusterInvitations(enrollment.authority())
-                                    .portConflict(port(node))
-                            : "";
-            if (!conflict.isEmpty()) {
-                throw new IOException(conflict);
-            }
+    private void serve(PendingInvitationCache invitations, TokenAdmission admission)
+            throws InterruptedException {
+        try (var listener = isNeeded(invitations) ? listen(admission) : null) {
             host.problems().clear(FAULT_KEY);
-            while (listener != null && isNeeded()) {
+            while (listener != null && isNeeded(invitations)) {
                 Thread.sleep(settings == null ? POLL_INTERVAL.toMillis() : Long.MAX_VALUE);
             }
         } catch (IOException failed) {
@@ -84,15 +75,13 @@ record TokenJoinServer(
                     .set(
                             FAULT_KEY,
                             Problem.error(
-                                    "%s cannot join with a token: %s"
-                                            .formatted(
-                                                    settings == null ? "clusters" : "edges",
-                                                    failed.getMessage())));
+                                    "nodes and clusters cannot join: " + failed.getMessage()));
         }
     }
 
-    private boolean isNeeded() throws IOException {
+    private boolean isNeeded(PendingInvitationCache invitations) throws IOException {
         return settings != null
+                || invitations.isAnyPending(Instant.now())
                 || new ClusterInvitations(enrollment.authority()).isAnyPending(Instant.now());
     }
 

@@ -43,27 +43,7 @@ public record ClusterInvitations(AuthorityDirectory authority) {
 
     /** Returns whether the join port must be open, for a first or a repeated request. */
     public boolean isAnyPending(Instant now) throws IOException {
-        return store().all().values().stream().anyMatch(each -> each.isPending(now));
-    }
-
-    /** Returns whether a process is serving join requests for this authority. */
-    public boolean isServed() throws IOException {
-        try (var lock = authority.invitations().tryLock()) {
-            return lock == null;
-        }
-    }
-
-    /**
-     * Returns a message if another process prevents the cloud node from opening the port that the
-     * tokens contain, and otherwise an empty string.
-     */
-    public String portConflict(int port) throws IOException {
-        var served = authority.invitations().servedPort();
-        return served.isEmpty() || served.equals(String.valueOf(port))
-                ? ""
-                : ("port %d is closed while the command that invites nodes serves port %s; stop that"
-                                + " command, or wait until it ends")
-                        .formatted(port, served);
+        return now.isBefore(store().pendingUntil());
     }
 
     /**

@@ -65,9 +65,7 @@ public record InvitationIssuer(
             throw new IOException(
                     authority.invitations().of(node).filter(it -> it.isPending(now)).isPresent()
                             ? ("%s has already used its invitation, but has not"
-                                            + " confirmed that it finished joining; run 'selvedge"
-                                            + " invite' without a name to accept its join request"
-                                            + " again")
+                                            + " confirmed that it finished joining; run the same 'selvedge join' command on its host again")
                                     .formatted(node)
                             : ("%s is already enrolled; to let it join again, first"
                                             + " run 'selvedge revoke %s'")

@@ -9,6 +9,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Comparator;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -61,24 +63,26 @@ public record InvitationStore(Path directory) {
         AtomicFile.delete(file(node));
     }
 
-    /**
-     * Acquires the lock for serving join requests. Returns null if another process has the lock.
-     */
+    /** Returns the time at which the last open invitation expires, which may be in the past. */
+    public Instant pendingUntil() throws IOException {
+        return all().values().stream()
+                .filter(each -> !each.hasJoined())
+                .map(InvitationState::until)
+                .max(Comparator.naturalOrder())
+                .orElse(Instant.MIN);
+    }
+
+    /** Returns whether the node has opened the join port. */
+    public boolean isServed() throws IOException {
+        try (var lock = tryLock()) {
+            return lock == null;
+        }
+    }
+
+    /** Acquires the lock that shows that the join port is open, or returns null if it is held. */
     @Nullable DirectoryLock tryLock() throws IOException {
         Files.createDirectories(directory);
         return DirectoryLock.tryAcquire(directory);
-    }
-
-    /** Stores the port on which the owner of the {@link #tryLock lock} serves join requests. */
-    void storePort(int port) throws IOException {
-        AtomicFile.write(directory.resolve(".port"), String.valueOf(port));
-    }
-
-    /** Returns the port on which a process serves join requests, or an empty string. */
-    String servedPort() throws IOException {
-        try (var lock = tryLock()) {
-            return lock == null ? ClusterInvitations.text(directory.resolve(".port")).strip() : "";
-        }
     }
 
     private Path file(String node) {

@@ -62,7 +62,8 @@ public final class JoinListener implements AutoCloseable {
     }
 
     /**
-     * Starts the server. Returns null if another process is already serving join requests.
+     * Starts the server. Returns null if another process holds the lock of {@link
+     * InvitationStore#isServed}.
      *
      * @param tls the TLS context, whose certificate must have the key that invitations pin
      */
@@ -79,7 +80,6 @@ public final class JoinListener implements AutoCloseable {
             return null;
         }
         try {
-            enrollment.authority().invitations().storePort(address.getPort());
             var server = HttpsServer.create(address, 0);
             server.setHttpsConfigurator(
                     new HttpsConfigurator(tls) {
@@ -96,7 +96,7 @@ public final class JoinListener implements AutoCloseable {
         } catch (IOException bindFailure) {
             lock.close();
             throw new IOException(
-                    "cannot listen on port %d (%s); choose another port"
+                    "cannot listen on port %d (%s); stop the program that uses it, or change authority.tokens.port"
                             .formatted(address.getPort(), bindFailure.getMessage()),
                     bindFailure);
         }
