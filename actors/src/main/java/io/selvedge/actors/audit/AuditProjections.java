@@ -82,10 +82,6 @@ public final class AuditProjections implements ClusterComponent {
         }
     }
 
-    public AuditProjections(Journal journal) {
-        this(journal, () -> false);
-    }
-
     /**
      * Creates audit projections whose start is delayed while more urgent work is pending.
      *

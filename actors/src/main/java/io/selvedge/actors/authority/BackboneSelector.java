@@ -6,7 +6,6 @@ import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Role;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -64,13 +63,6 @@ public final class BackboneSelector {
      * sites to which the node has a tunnel for control traffic only. The relation is symmetric, and
      * nodes without such peers are omitted.
      */
-    public static Map<String, SortedSet<String>> of(Collection<NodeIntent> nodes) {
-        var byName = new TreeMap<String, NodeIntent>();
-        nodes.forEach(node -> byName.put(node.name(), node));
-        return new BackboneSelector().update(PersistentSortedMap.copyOf(byName));
-    }
-
-    /** Returns the same result as {@link #of}, for nodes by name. */
     PersistentSortedMap<String, SortedSet<String>> update(
             PersistentSortedMap<String, NodeIntent> now) {
         var changed = updateEdges(now);

@@ -137,7 +137,7 @@ abstract class AuditProjectionsContract {
                         new PolicyEntityEvent.PolicyDeleted(PolicyEntity.ENFORCEMENT),
                         new PolicyEntityEvent.PolicyChanged("NetworkPolicy shop/web", digest)));
         kit.spawn(
-                new AuditProjections(journal)
+                new AuditProjections(journal, () -> false)
                         .projection(kit.system(), AuditProjections.Source.POLICIES));
         await().atMost(TIMEOUT).until(() -> count("history") == 4);
 
@@ -152,7 +152,7 @@ abstract class AuditProjectionsContract {
     }
 
     private void startProjections() {
-        var projections = new AuditProjections(journal);
+        var projections = new AuditProjections(journal, () -> false);
         for (var source : AuditProjections.Source.ALL) {
             if (source.kind() == EntityKind.NODE || source.kind() == EntityKind.TUNNEL) {
                 kit.spawn(projections.projection(kit.system(), source));

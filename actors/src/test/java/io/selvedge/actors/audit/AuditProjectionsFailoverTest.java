@@ -64,8 +64,8 @@ class AuditProjectionsFailoverTest {
             Cluster.get(other.system()).join(seed.selfAddress());
             await().atMost(TIMEOUT)
                     .until(() -> countUpMembers(one) == 2 && countUpMembers(other) == 2);
-            new AuditProjections(first).startOn(one.system());
-            new AuditProjections(second).startOn(other.system());
+            new AuditProjections(first, () -> false).startOn(one.system());
+            new AuditProjections(second, () -> false).startOn(other.system());
             long events = write(one);
             await().atMost(TIMEOUT).until(() -> countHistoryRows(first) == events);
 
@@ -83,7 +83,7 @@ class AuditProjectionsFailoverTest {
         return ActorTestKit.create(
                 "cloud",
                 ConfigFactory.parseString(SETTINGS)
-                        .withFallback(new AuditProjections(journal).settings())
+                        .withFallback(new AuditProjections(journal, () -> false).settings())
                         .withFallback(journal.settings())
                         .withFallback(JournalJacksonModule.settings())
                         .withFallback(ConfigFactory.load())

@@ -156,7 +156,7 @@ final class FlappingFabric implements AutoCloseable {
 
     /** Runs the projections until they have recorded all events. */
     void project() {
-        var projections = new AuditProjections(journal);
+        var projections = new AuditProjections(journal, () -> false);
         var running =
                 AuditProjections.Source.ALL.stream()
                         .filter(source -> count("event_tag WHERE tag = '" + source.tag() + "'") > 0)

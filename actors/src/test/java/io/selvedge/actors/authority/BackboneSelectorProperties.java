@@ -32,7 +32,7 @@ class BackboneSelectorProperties {
     void linksAreSymmetricCrossSiteAndHavePublicEnd(@ForAll long seed) {
         var nodes = randomNodes(new Random(seed));
         var names = nodes.stream().map(NodeIntent::name).toList();
-        var backbone = BackboneSelector.of(nodes);
+        var backbone = ReferencePublisher.backbone(nodes);
         for (var node : nodes) {
             for (var peer : nodes) {
                 if (backbone.getOrDefault(node.name(), new TreeSet<>()).contains(peer.name())) {
@@ -54,7 +54,7 @@ class BackboneSelectorProperties {
         var sites = new TreeMap<String, Boolean>();
         edges.forEach(node ->
                 sites.merge(BackboneSelector.site(node), isPublic(node), Boolean::logicalOr));
-        var linked = linked(edges, BackboneSelector.of(nodes));
+        var linked = linked(edges, ReferencePublisher.backbone(nodes));
         sites.forEach((site, hasPublicAddress) -> {
             long reachable =
                     sites.entrySet().stream()
@@ -73,7 +73,8 @@ class BackboneSelectorProperties {
         var nodes = randomNodes(new Random(seed));
         var shuffled = new ArrayList<>(nodes);
         Collections.shuffle(shuffled, new Random(seed + 1));
-        assertThat(BackboneSelector.of(shuffled)).isEqualTo(BackboneSelector.of(nodes));
+        assertThat(ReferencePublisher.backbone(shuffled))
+                .isEqualTo(ReferencePublisher.backbone(nodes));
     }
 
     /** Some tries have so few public sites that these reach their limit of links. */
@@ -89,7 +90,8 @@ class BackboneSelectorProperties {
                 nodes = nodes.with(node.name(), random.nextInt(4) == 0 ? null : node);
             }
 
-            assertThat(selector.update(nodes)).isEqualTo(BackboneSelector.of(nodes.values()));
+            assertThat(selector.update(nodes))
+                    .isEqualTo(ReferencePublisher.backbone(nodes.values()));
         }
     }
 
@@ -103,7 +105,7 @@ class BackboneSelectorProperties {
             Stream.generate(() -> edge(random, 500, publicOneIn))
                     .limit(500)
                     .forEach(node -> nodes.put(node.name(), node));
-            selections.add(BackboneSelector.of(nodes.values()));
+            selections.add(ReferencePublisher.backbone(nodes.values()));
         }
 
         assertThat(selections.toString().hashCode()).isEqualTo(710577948);

@@ -19,6 +19,7 @@ import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -170,7 +171,7 @@ final class ReferencePublisher {
     private void publishGrants() {
         var keys = new GrantableKeys(state, desired.registrations());
         var communities = communitiesByNode();
-        var backbone = BackboneSelector.of(intent.nodes().values());
+        var backbone = backbone(intent.nodes().values());
         present.forEach((name, uid) -> {
             var node = intent.nodes().get(name);
             var address = builder.address(uid);
@@ -279,5 +280,12 @@ final class ReferencePublisher {
 
     private Subject subject(String uid) {
         return new Subject(state.cluster(), uid);
+    }
+
+    /** Selects the backbone tunnels from scratch. */
+    static Map<String, SortedSet<String>> backbone(Collection<NodeIntent> nodes) {
+        var byName = new TreeMap<String, NodeIntent>();
+        nodes.forEach(node -> byName.put(node.name(), node));
+        return new BackboneSelector().update(PersistentSortedMap.copyOf(byName));
     }
 }

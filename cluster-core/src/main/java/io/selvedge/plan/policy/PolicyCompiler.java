@@ -113,11 +113,6 @@ public final class PolicyCompiler {
         return assignment != null && assignment.resources().getFirst() instanceof PodChain;
     }
 
-    /** Returns the resolver with the latest state, which the next update modifies. */
-    public PodResolver resolver() {
-        return resolver;
-    }
-
     private void updateNetworks() {
         if (!Objects.equals(networks, resolver.networks())) {
             recordNetworkSets(-1);

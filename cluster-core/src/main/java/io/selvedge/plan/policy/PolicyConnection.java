@@ -3,7 +3,6 @@
 package io.selvedge.plan.policy;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.PodIdentity;
 import io.selvedge.model.TransportProtocol;
 import org.jspecify.annotations.Nullable;
 
@@ -28,14 +27,7 @@ public record PolicyConnection(
      * @param address null for a pod that has no address yet. Such a pod matches only a CIDR that
      *     covers a whole address family without exceptions.
      */
-    public record End(@Nullable PolicyPod pod, @Nullable IpAddress address) {
-        /** Returns the end for a pod, with the pod's first address if it has one. */
-        public static End of(PodIdentity pod) {
-            return new End(
-                    PolicyPod.of(pod),
-                    pod.addresses().isEmpty() ? null : pod.addresses().getFirst());
-        }
-    }
+    public record End(@Nullable PolicyPod pod, @Nullable IpAddress address) {}
 
     /** A relation between the two ends that exempts a connection from some or all policies. */
     public enum Relation {

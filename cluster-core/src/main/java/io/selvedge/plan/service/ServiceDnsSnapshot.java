@@ -26,12 +26,6 @@ public record ServiceDnsSnapshot(
         links = Map.copyOf(links);
     }
 
-    /** Creates the snapshot of a node that stores no exported Services. */
-    public ServiceDnsSnapshot(
-            TrustedServices services, View view, Plan plan, Map<Subject, PeerLink> links) {
-        this(services, view, plan, links, TrustedExports.NONE);
-    }
-
     /** Returns the fabric's DNS settings, or the defaults if the node has no settings record. */
     public FabricDns fabricDns() {
         var settings = view.settings();

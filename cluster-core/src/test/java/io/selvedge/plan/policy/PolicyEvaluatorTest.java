@@ -26,6 +26,7 @@ import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NetworkPolicy.Peer;
 import io.selvedge.model.NetworkPolicy.Port;
 import io.selvedge.model.NetworkPolicy.Rule;
+import io.selvedge.model.PodIdentity;
 import io.selvedge.plan.policy.PolicyConnection.End;
 import io.selvedge.plan.policy.PolicyConnection.Relation;
 import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
@@ -38,8 +39,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the reference evaluator against the NetworkPolicy and ClusterNetworkPolicy semantics. */
 class PolicyEvaluatorTest {
-    private static final End CLIENT = End.of(pod("x", "client", "10.244.1.2", 81));
-    private static final End SERVER = End.of(pod("y", "server", "10.244.2.2", 80));
+    private static final End CLIENT = end(pod("x", "client", "10.244.1.2", 81));
+    private static final End SERVER = end(pod("y", "server", "10.244.2.2", 80));
     private static final End UNKNOWN = new End(PolicyPod.UNKNOWN, IpAddress.parse("10.244.3.2"));
     private static final End HOST = new End(null, IpAddress.parse("192.0.2.1"));
     private static final PolicyConnection HTTP = tcp(CLIENT, SERVER, 80);
@@ -150,5 +151,9 @@ class PolicyEvaluatorTest {
     private static PolicyEvaluator with(NetworkPolicy... policies) {
         var byId = Stream.of(policies).collect(Collectors.toMap(NetworkPolicy::id, each -> each));
         return PolicyEvaluator.of(new Snapshot(true, true, 0, byId, Map.of(), Map.of()));
+    }
+
+    private static End end(PodIdentity pod) {
+        return new End(PolicyPod.of(pod), pod.addresses().getFirst());
     }
 }

@@ -12,6 +12,7 @@ import io.selvedge.plan.Planner;
 import io.selvedge.plan.service.DnsFallbackPlan.Mode;
 import io.selvedge.plan.service.DnsFallbackPlan.Redirect;
 import io.selvedge.replication.gossip.TestRecords;
+import io.selvedge.replication.service.TrustedExports;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -122,7 +123,8 @@ class DnsFallbackPlanTest {
                         false,
                         DNS);
         var plan = Planner.plan(TestRecords.node(node), fabric.view, host);
-        return new ServiceDnsSnapshot(fabric.services, fabric.view, plan, fabric.links);
+        return new ServiceDnsSnapshot(
+                fabric.services, fabric.view, plan, fabric.links, TrustedExports.NONE);
     }
 
     private static IpAddress gateway(int node) {

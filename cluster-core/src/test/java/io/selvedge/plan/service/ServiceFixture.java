@@ -21,6 +21,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Planner;
 import io.selvedge.replication.gossip.TestRecords;
+import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
@@ -218,7 +219,8 @@ public final class ServiceFixture {
     }
 
     public ServiceDnsSnapshot facts() {
-        return new ServiceDnsSnapshot(services, view, Planner.plan(node(1), view, DEFAULTS), links);
+        return new ServiceDnsSnapshot(
+                services, view, Planner.plan(node(1), view, DEFAULTS), links, TrustedExports.NONE);
     }
 
     EndpointLocality locality() {

@@ -174,19 +174,9 @@ public final class Simulation {
         long convergedMillis =
                 await("records converge", timeoutMillis, liveness::checkRecordsConverged);
         runner.stopFaults(0);
-        long reachableMillis =
-                await(
-                                "endpoints are trusted",
-                                CONVERGE_TIMEOUT_MILLIS,
-                                liveness::checkEndpointsTrusted)
-                        + await(
-                                "plans are symmetric",
-                                REACHABLE_TIMEOUT_MILLIS,
-                                liveness::checkPlansSymmetric)
-                        + await(
-                                "pods reach each other",
-                                REACHABLE_TIMEOUT_MILLIS,
-                                liveness::checkPodsReachable);
+        await("endpoints are trusted", CONVERGE_TIMEOUT_MILLIS, liveness::checkEndpointsTrusted);
+        await("plans are symmetric", REACHABLE_TIMEOUT_MILLIS, liveness::checkPlansSymmetric);
+        await("pods reach each other", REACHABLE_TIMEOUT_MILLIS, liveness::checkPodsReachable);
         await(
                 "service backends match the running pods",
                 SERVICE_TIMEOUT_MILLIS + world.workloads().catchUpMillis(),
@@ -222,11 +212,7 @@ public final class Simulation {
                     policyChecks::checkVerdictsOfReachableNodes);
         }
         return new SimulationResult.Passed(
-                scenario,
-                world.timeline().eventCount(),
-                dnsChecks.answers(),
-                convergedMillis,
-                reachableMillis);
+                scenario, world.timeline().eventCount(), dnsChecks.answers(), convergedMillis);
     }
 
     private void runUntil(long limit) {

@@ -16,15 +16,8 @@ public sealed interface SimulationResult {
      * @param dnsAnswers the number of DNS answers that were checked
      * @param convergedMillis the time from the end of the faults until all nodes had replicated the
      *     same records
-     * @param reachableMillis the further time until both ends of every tunnel had matching
-     *     configurations and pods reached each other
      */
-    record Passed(
-            Scenario scenario,
-            long events,
-            long dnsAnswers,
-            long convergedMillis,
-            long reachableMillis)
+    record Passed(Scenario scenario, long events, long dnsAnswers, long convergedMillis)
             implements SimulationResult {}
 
     /**

@@ -192,7 +192,7 @@ class InviteCommandTest {
             while (true) {
                 var now = new RegistrationStore(directory.registrations()).read();
                 if (!now.equals(before)
-                        && OfflineAuthorityRunner.run(directories, journal, new TreeSet<>())
+                        && OfflineAuthorityRunner.run(directories, journal, new TreeSet<>(), true)
                                 instanceof Enrolled enrolled) {
                     store.append(enrolled.published());
                     before = now;

@@ -36,6 +36,7 @@ import io.selvedge.replication.node.RecordReplica;
 import io.selvedge.replication.node.ReplicaInput;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.socket.LineServer;
 import io.selvedge.wire.GossipCodec;
@@ -168,7 +169,11 @@ enum FuzzTarget {
                 new LocalDnsZones(
                         new ZoneSettings(DomainName.parse("cluster.local"), 30, List.of()),
                         new ServiceDnsSnapshot(
-                                TrustedServices.NONE, FABRIC.view(), FABRIC.plan(1), Map.of()));
+                                TrustedServices.NONE,
+                                FABRIC.view(),
+                                FABRIC.plan(1),
+                                Map.of(),
+                                TrustedExports.NONE));
         static final DnsResponseWriter WRITER = new DnsResponseWriter();
         static final RecordReplica NODE = node();
         static final RawViciServer DAEMON =

@@ -31,12 +31,9 @@ import io.selvedge.kube.status.StatusClock;
 import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.ReloadingTlsContext;
 import io.selvedge.membership.TlsStores;
-import io.selvedge.model.Bytes;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.RecordPublicKey;
 import io.selvedge.node.NodeAuthority;
-import io.selvedge.node.RecordLookup;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.status.IntentSourceState;
@@ -53,7 +50,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
@@ -115,27 +111,7 @@ public final class CloudAuthority implements NodeAuthority {
             Api api,
             @Nullable AuthorityDirectories directories,
             CloudNodeDiscoverySources peers,
-            AuditRetention retention) {
-        /** Creates the parameters for a fabric with a single cloud node. */
-        public Parameters(
-                String cluster,
-                String node,
-                Path key,
-                JournalSettings journal,
-                Api api,
-                @Nullable AuthorityDirectories directories) {
-            this(
-                    cluster,
-                    node,
-                    new TreeSet<>(List.of(node)),
-                    key,
-                    journal,
-                    api,
-                    directories,
-                    CloudNodeDiscoverySources.of(List.of()),
-                    AuditRetention.UNLIMITED);
-        }
-    }
+            AuditRetention retention) {}
 
     /**
      * The listen address and callbacks of this node's HTTPS API.
@@ -157,25 +133,9 @@ public final class CloudAuthority implements NodeAuthority {
     /**
      * Opens the journal and starts the authority. Waits up to about ten seconds for the database.
      *
-     * @param lookup looks up the authority's records in the local node agent
      * @param publish receives the records that local entities publish; must not block
      * @throws IOException if the authority cannot start; the message suggests a fix, and a later
      *     attempt may succeed
-     */
-    public static CloudAuthority open(
-            Parameters parameters, RecordLookup lookup, Consumer<List<SignedRecord>> publish)
-            throws IOException {
-        var noRecords = View.of(List.of(), new RecordPublicKey(Bytes.of(new byte[32])));
-        return open(
-                parameters,
-                new ClusterSetRecords(() -> noRecords, lookup),
-                publish,
-                ObjectListener.NONE);
-    }
-
-    /**
-     * Opens the authority like the other overload, and also passes the watched Kubernetes objects
-     * to a listener. The authority can be in a cluster set, because it has the node's view.
      */
     public static CloudAuthority open(
             Parameters parameters,

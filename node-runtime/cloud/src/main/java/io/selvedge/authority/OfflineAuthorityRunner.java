@@ -81,16 +81,6 @@ public final class OfflineAuthorityRunner {
      *
      * @param journal the journal of the cloud node; no other process may be using it
      * @param localRoutes the prefixes already in use, which the fabric CIDR must not overlap
-     */
-    public static Result run(
-            AuthorityDirectories directories, JournalSettings journal, SortedSet<Cidr> localRoutes)
-            throws IOException {
-        return run(directories, journal, localRoutes, true);
-    }
-
-    /**
-     * Reconciles the journal like the other overload.
-     *
      * @param hasPolicies false if the manifests are an excerpt without the fabric's network
      *     policies, which must not be published as an empty set of policies
      */

@@ -147,7 +147,7 @@ class BootstrapIT {
                             CloudNodeDiscoverySources.of(ALL),
                             AuditRetention.UNLIMITED);
             var authority =
-                    CloudAuthority.open(
+                    StandaloneAuthority.open(
                             parts, _ -> CompletableFuture.completedFuture(List.of()), _ -> {});
             authorities.add(authority);
             var settings =

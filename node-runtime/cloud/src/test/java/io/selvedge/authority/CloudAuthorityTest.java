@@ -99,7 +99,8 @@ class CloudAuthorityTest {
     @Test
     void republishesEnrolledRecordsUnchangedAndThenChanges() throws Exception {
         var enrolled =
-                (Enrolled) OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>());
+                (Enrolled)
+                        OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>(), true);
         var before = Set.copyOf(enrolled.published());
 
         run(
@@ -155,7 +156,7 @@ class CloudAuthorityTest {
      */
     @Test
     void statusReportsRegistrationRejectedByEntity() throws Exception {
-        OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>());
+        OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>(), true);
         var registrations = new RegistrationStore(directories.registrations());
         registrations.put("edge2", registrations.of("edge1"));
 
@@ -194,22 +195,23 @@ class CloudAuthorityTest {
         Files.setPosixFilePermissions(
                 directories.key(), PosixFilePermissions.fromString("rw-r--r--"));
 
-        assertThatThrownBy(() -> CloudAuthority.open(parts(), recordLookup(Set.of()), _ -> {}))
+        assertThatThrownBy(() -> StandaloneAuthority.open(parts(), recordLookup(Set.of()), _ -> {}))
                 .hasMessageContaining("chmod 600");
     }
 
     @Test
     void servesGrantHistoryOverApi() throws Exception {
         var enrolled =
-                (Enrolled) OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>());
+                (Enrolled)
+                        OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>(), true);
         run(Set.copyOf(enrolled.published()), _ -> awaitHistory("edge1", "granted"));
     }
 
     @Test
     void resumesAfterRestartWithoutWaitingForEdges() throws Exception {
-        OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>());
+        OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>(), true);
         try (var authority =
-                CloudAuthority.open(parts(), recordLookup(Set.of()), published::addAll)) {
+                StandaloneAuthority.open(parts(), recordLookup(Set.of()), published::addAll)) {
             var cloud =
                     startManager(
                             ADDRESS,
@@ -306,7 +308,7 @@ class CloudAuthorityTest {
 
     private void run(Set<SignedRecord> fabric, TestBody body) throws Exception {
         try (var authority =
-                CloudAuthority.open(parts(), recordLookup(fabric), published::addAll)) {
+                StandaloneAuthority.open(parts(), recordLookup(fabric), published::addAll)) {
             var manager =
                     startManager(
                             ADDRESS,
@@ -343,7 +345,7 @@ class CloudAuthorityTest {
     }
 
     private CloudAuthority.Parameters parts() {
-        return new CloudAuthority.Parameters(
+        return StandaloneAuthority.parameters(
                 "beijing",
                 "cloud1",
                 directories.key(),

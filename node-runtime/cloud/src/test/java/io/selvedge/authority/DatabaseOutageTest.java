@@ -110,7 +110,8 @@ class DatabaseOutageTest {
 
     private void runOutage(TestDatabase database, Switch off, Switch on) throws Exception {
         var settings = settings(database);
-        try (var authority = CloudAuthority.open(parts(settings), emptyRecordLookup(), _ -> {})) {
+        try (var authority =
+                StandaloneAuthority.open(parts(settings), emptyRecordLookup(), _ -> {})) {
             var manager = startManager(authority);
             var threads =
                     edges.stream()
@@ -243,7 +244,7 @@ class DatabaseOutageTest {
     private CloudAuthority.Parameters parts(JournalSettings journal) throws IOException {
         var key = directory.resolve("authority.key");
         KeyFixtures.writeNewKey(key);
-        return new CloudAuthority.Parameters(
+        return StandaloneAuthority.parameters(
                 "beijing",
                 "cloud1",
                 key,

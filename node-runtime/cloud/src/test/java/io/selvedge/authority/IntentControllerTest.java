@@ -85,7 +85,8 @@ class IntentControllerTest {
 
     private static Enrolled enroll(AuthorityDirectories directories) throws Exception {
         return (Enrolled)
-                OfflineAuthorityRunner.run(directories, journal(directories), new TreeSet<>());
+                OfflineAuthorityRunner.run(
+                        directories, journal(directories), new TreeSet<>(), true);
     }
 
     @Test

@@ -119,7 +119,7 @@ class OfflineAuthorityRunnerTest {
     @Test
     void rejectsInvalidManifestsWithoutCreatingJournal() throws IOException {
         Files.writeString(directories.intent().resolve("bad.yaml"), "kind: [");
-        assertThat(OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>()))
+        assertThat(OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>(), true))
                 .isInstanceOf(OfflineAuthorityRunner.Result.Rejected.class);
         assertThat(directories.state().resolve("journal")).doesNotExist();
     }
@@ -144,6 +144,6 @@ class OfflineAuthorityRunnerTest {
     }
 
     private Enrolled enroll() throws IOException {
-        return (Enrolled) OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>());
+        return (Enrolled) OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>(), true);
     }
 }

@@ -13,6 +13,7 @@ import io.selvedge.model.ServiceSpec;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
+import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.sim.world.SimNode;
 import io.selvedge.sim.world.SimWorkloads;
 import io.selvedge.sim.world.SimulatedFabric;
@@ -149,7 +150,8 @@ public final class DnsChecks {
                                 .build(),
                         facts.view(),
                         facts.plan(),
-                        facts.links());
+                        facts.links(),
+                        TrustedExports.NONE);
     }
 
     private List<IpAddress> resolve(ServiceDnsSnapshot facts, int service, String zone) {

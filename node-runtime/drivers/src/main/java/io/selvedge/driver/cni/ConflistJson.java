@@ -22,10 +22,6 @@ import org.jspecify.annotations.Nullable;
 final class ConflistJson {
     private ConflistJson() {}
 
-    static String render(Conflist conflist, CniScripts scripts) throws IOException {
-        return render(conflist, scripts, List.of());
-    }
-
     /** Renders the list, followed by the plugins that other programs have chained to it. */
     static String render(Conflist conflist, CniScripts scripts, List<Object> chained)
             throws IOException {

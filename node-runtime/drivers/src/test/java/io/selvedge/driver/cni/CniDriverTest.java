@@ -42,7 +42,8 @@ class CniDriverTest extends CniContract {
     void rendersConflistInCniSpecFormat() throws IOException {
         Golden.assertEquals(
                 "cni/10-selvedge.conflist",
-                ConflistJson.render(firstPlan().getFirst(), new CniScripts(null, IPAM, null)));
+                ConflistJson.render(
+                        firstPlan().getFirst(), new CniScripts(null, IPAM, null), List.of()));
     }
 
     @ParameterizedTest

@@ -73,15 +73,11 @@ record PodDnsProbe(CommandRunner host, ProbeNamespace pod) {
     }
 
     /**
-     * Queries every address of the path over UDP and TCP, and returns the first failure or null.
+     * Queries every address of the path over UDP and optionally TCP, and returns the first failure
+     * or null.
      *
      * @throws IOException if the probe pod does not exist or has no address
      */
-    @Nullable Failure firstFailure(PodDnsPath path, Duration timeout) throws IOException {
-        return firstFailure(path, timeout, true);
-    }
-
-    /** Like {@link #firstFailure(PodDnsPath, Duration)}, but can omit the queries over TCP. */
     @Nullable Failure firstFailure(PodDnsPath path, Duration timeout, boolean tcp)
             throws IOException {
         var targets =

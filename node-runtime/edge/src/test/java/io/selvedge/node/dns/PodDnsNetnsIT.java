@@ -19,6 +19,7 @@ import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.plan.service.PodDnsPath;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
+import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -93,7 +94,11 @@ class PodDnsNetnsIT {
         var fabric = new SmallFabric("127.0.87.0/24", 1);
         var facts =
                 new ServiceDnsSnapshot(
-                        TrustedServices.NONE, fabric.view(), fabric.plan(1), Map.of());
+                        TrustedServices.NONE,
+                        fabric.view(),
+                        fabric.plan(1),
+                        Map.of(),
+                        TrustedExports.NONE);
         // The server accepts queries from the addresses in its zone settings.
         var admitted = Stream.concat(PATH.servers().stream(), probes.stream()).toList();
         var zones = new ZoneSettings(DomainName.parse("cluster.local"), 30, admitted);
@@ -144,14 +149,14 @@ class PodDnsNetnsIT {
                 table ip early { chain capture { type nat hook prerouting priority -197;
                   udp dport 53 dnat to 10.244.1.77; }; }
                 """);
-        assertThat(probe.firstFailure(PATH, QUERY_TIMEOUT)).isNull();
+        assertThat(probe.firstFailure(PATH, QUERY_TIMEOUT, true)).isNull();
         for (var server : List.of("@169.254.25.10", "@10.96.0.10", "@10.96.0.10 +tcp")) {
             assertThat(node.exec("dig +short TXT dns-version.cluster.local " + server))
                     .contains("1.1.0");
         }
 
         table.apply(PodDnsPath.NONE, false);
-        assertThat(probe.firstFailure(PATH, QUERY_TIMEOUT)).isNotNull();
+        assertThat(probe.firstFailure(PATH, QUERY_TIMEOUT, true)).isNotNull();
     }
 
     @ParameterizedTest
@@ -224,9 +229,9 @@ ip address del 169.254.25.10/32 dev lo                                          
         try (var socket = host.call(() -> new DatagramSocket(53, cache.toInetAddress()))) {
             Thread.ofVirtual().start(() -> echo(socket));
 
-            assertThat(probe.firstFailure(PATH, QUERY_TIMEOUT)).isNull();
+            assertThat(probe.firstFailure(PATH, QUERY_TIMEOUT, true)).isNull();
             var own = new PodDnsPath(PATH.pods(), List.of(cache), List.of());
-            assertThat(probe.firstFailure(own, QUERY_TIMEOUT))
+            assertThat(probe.firstFailure(own, QUERY_TIMEOUT, true))
                     .extracting(PodDnsProbe.Failure::foreign)
                     .isEqualTo(true);
         }
@@ -260,7 +265,7 @@ ip address del 169.254.25.10/32 dev lo                                          
     }
 
     private String diagnose() throws IOException {
-        var failure = probe.firstFailure(PATH, QUERY_TIMEOUT);
+        var failure = probe.firstFailure(PATH, QUERY_TIMEOUT, true);
         return failure == null ? "" : probe.diagnose(PATH, failure).toString();
     }
 }

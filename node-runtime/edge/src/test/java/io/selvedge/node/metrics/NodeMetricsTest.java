@@ -40,6 +40,7 @@ import io.selvedge.pki.TlsIdentity;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.policy.TrustedPolicies;
+import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.report.Outbox;
 import java.io.IOException;
@@ -230,7 +231,11 @@ class NodeMetricsTest {
         var fabric = new SmallFabric("127.0.87.0/24", 1);
         var facts =
                 new ServiceDnsSnapshot(
-                        TrustedServices.NONE, fabric.view(), fabric.plan(1), Map.of());
+                        TrustedServices.NONE,
+                        fabric.view(),
+                        fabric.plan(1),
+                        Map.of(),
+                        TrustedExports.NONE);
         var zones = new ZoneSettings(DomainName.parse("cluster.local"), 30, List.of());
         var settings =
                 new DnsServer.Settings(

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority;
+
+import io.selvedge.actors.audit.AuditRetention;
+import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.authority.files.AuthorityDirectories;
+import io.selvedge.bootstrap.CloudNodeDiscoverySources;
+import io.selvedge.intent.kubernetes.ObjectListener;
+import io.selvedge.model.Bytes;
+import io.selvedge.model.RecordPublicKey;
+import io.selvedge.node.RecordLookup;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Opens a {@link CloudAuthority} that has no node agent and is in no cluster set. */
+public final class StandaloneAuthority {
+    private StandaloneAuthority() {}
+
+    /** Returns the parameters for the only cloud node of a fabric. */
+    public static CloudAuthority.Parameters parameters(
+            String cluster,
+            String node,
+            Path key,
+            JournalSettings journal,
+            CloudAuthority.Api api,
+            @Nullable AuthorityDirectories directories) {
+        return new CloudAuthority.Parameters(
+                cluster,
+                node,
+                new TreeSet<>(List.of(node)),
+                key,
+                journal,
+                api,
+                directories,
+                CloudNodeDiscoverySources.of(List.of()),
+                AuditRetention.UNLIMITED);
+    }
+
+    public static CloudAuthority open(
+            CloudAuthority.Parameters parameters,
+            RecordLookup lookup,
+            Consumer<List<SignedRecord>> publish)
+            throws IOException {
+        var noRecords = View.of(List.of(), new RecordPublicKey(Bytes.of(new byte[32])));
+        return CloudAuthority.open(
+                parameters,
+                new ClusterSetRecords(() -> noRecords, lookup),
+                publish,
+                ObjectListener.NONE);
+    }
+}
