@@ -84,6 +84,10 @@ public record Problem(String code, Severity severity, String subject, String mes
         return new Problem(code, severity, newSubject, message, fix);
     }
 
+    public Problem aboutNode(String name) {
+        return withSubject("nodes/" + name);
+    }
+
     public Problem withMessage(String newMessage) {
         return new Problem(code, severity, subject, newMessage, fix);
     }

@@ -6,6 +6,7 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.membership.ClusterComponent;
+import io.selvedge.model.Problem;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -30,7 +31,7 @@ public final class JournalPruning implements ClusterComponent {
     private final Journal journal;
     private final AuditRetention retention;
     private final InstantSource clock;
-    private volatile List<String> problems = List.of();
+    private volatile List<Problem> problems = List.of();
 
     public JournalPruning(Journal journal, AuditRetention retention, InstantSource clock) {
         this.journal = journal;
@@ -46,7 +47,7 @@ public final class JournalPruning implements ClusterComponent {
     }
 
     /** Returns the error of the last pass with its fix, or nothing if it succeeded. Thread-safe. */
-    public List<String> problems() {
+    public List<Problem> problems() {
         return problems;
     }
 
@@ -93,10 +94,11 @@ public final class JournalPruning implements ClusterComponent {
 
     private void report(String cause) {
         var problem =
-                ("failed to delete expired events from the journal (%s); check the database, and"
-                                + " wait up to an hour for the next attempt")
-                        .formatted(cause.lines().findFirst().orElse(""));
-        LOG.warn(problem);
+                Problem.error(
+                        "failed to delete expired events from the journal (%s)"
+                                .formatted(cause.lines().findFirst().orElse("")),
+                        "check the database, and wait up to an hour for the next attempt");
+        LOG.warn("{}", problem);
         problems = List.of(problem);
     }
 }

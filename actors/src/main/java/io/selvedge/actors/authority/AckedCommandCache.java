@@ -12,12 +12,12 @@ import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.Problem;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -32,7 +32,7 @@ public final class AckedCommandCache {
     private RoutedState routed = RoutedState.NONE;
 
     /** The problems of the acknowledged nodes that wait for a host to join. */
-    private final Map<EntityId, String> notJoined = new HashMap<>();
+    private final Map<EntityId, Problem> notJoined = new HashMap<>();
 
     /**
      * The inputs of the last routing pass. All its commands are acknowledged, except for those of
@@ -116,11 +116,11 @@ public final class AckedCommandCache {
      * because a change of another object may solve the problem. The exception is a node without
      * keys, whose command changes when it gets them.
      */
-    public void onReply(CommandEnvelope envelope, List<String> problems) {
+    public void onReply(CommandEnvelope envelope, List<Problem> problems) {
         if (!problems.isEmpty()) {
-            if (!(envelope.command() instanceof NodeCommand.Declare(_, var spec))
-                    || !Set.copyOf(problems)
-                            .equals(Set.of(NodeEntity.notJoinedMessage(spec.node().name())))) {
+            if (!(envelope.command() instanceof NodeCommand.Declare)
+                    || !problems.stream()
+                            .allMatch(each -> each.code().equals(NodeEntity.NOT_JOINED))) {
                 return;
             }
             notJoined.put(envelope.to(), problems.getFirst());
@@ -144,7 +144,7 @@ public final class AckedCommandCache {
     }
 
     /** Returns the problems of the commands that are not sent again. */
-    public Collection<String> problems() {
+    public Collection<Problem> problems() {
         return List.copyOf(notJoined.values());
     }
 

@@ -15,6 +15,7 @@ import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.fabric.KeyOwnerIndex;
 import io.selvedge.actors.publication.RecordOwnership;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -58,7 +59,7 @@ public final class InMemoryAuthority {
     private final SortedMap<EntityId, HostedEntity<?, ?, ?>> hosted = new TreeMap<>();
     private final List<JournaledEvent> history = new ArrayList<>();
     private final List<CommandEnvelope> pending = new ArrayList<>();
-    private final SortedSet<String> problems = new TreeSet<>();
+    private final SortedSet<Problem> problems = new TreeSet<>();
     private Faults faults = Faults.NONE;
 
     public InMemoryAuthority(String cluster, Signer signer, RandomGenerator random) {
@@ -163,7 +164,7 @@ public final class InMemoryAuthority {
      * Returns and clears the distinct problem messages that entities have reported since the last
      * call.
      */
-    public SortedSet<String> problems() {
+    public SortedSet<Problem> problems() {
         var drained = Collections.unmodifiableSortedSet(new TreeSet<>(problems));
         problems.clear();
         return drained;

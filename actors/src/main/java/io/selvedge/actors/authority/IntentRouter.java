@@ -21,6 +21,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PersistentSortedSet;
+import io.selvedge.model.Problem;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -40,6 +41,9 @@ import java.util.TreeSet;
  * order. The caller repeats them until no entity persists a new event.
  */
 public final class IntentRouter {
+    /** The code of the problem that a Community is in effect without one of its members. */
+    public static final String IGNORED_MEMBER = "ignored-member";
+
     private final Intent intent;
     private final IntentSnapshot snapshot;
     private final SortedSet<String> revoked;
@@ -109,7 +113,7 @@ public final class IntentRouter {
      *
      * @param problems messages that each describe an error and its fix
      */
-    public record RoutedCommands(List<CommandEnvelope> outgoing, List<String> problems) {
+    public record RoutedCommands(List<CommandEnvelope> outgoing, List<Problem> problems) {
         public RoutedCommands {
             outgoing = List.copyOf(outgoing);
             problems = List.copyOf(problems);
@@ -132,8 +136,7 @@ public final class IntentRouter {
             FabricMemberIndex known, SortedSet<Cidr> localRoutes, Bytes randomBytes) {
         var fabric = intent.fabric();
         if (MessageChunks.size(fabric.toString()) > MessageChunks.MAX_BYTES) {
-            return new RoutedCommands(
-                    List.of(), List.of(tooLargeMessage("Fabric", fabric.cluster())));
+            return new RoutedCommands(List.of(), List.of(tooLarge("Fabric", fabric.cluster())));
         }
         boolean isNew = known.intentVersion().equals(IntentVersion.NONE);
         var taken = isNew ? FabricPrefixCandidates.taken(localRoutes) : new TreeSet<Cidr>();
@@ -200,10 +203,11 @@ public final class IntentRouter {
         return digest.text().equals(directory.digest());
     }
 
-    static String tooLargeMessage(String kind, String name) {
-        return ("%s %s exceeds the maximum size of a message between cloud nodes (%d"
-                        + " bytes): split it into several smaller objects")
-                .formatted(kind, name, MessageChunks.MAX_BYTES);
+    static Problem tooLarge(String kind, String name) {
+        return Problem.error(
+                "%s %s exceeds the maximum size of a message between cloud nodes (%d bytes)"
+                        .formatted(kind, name, MessageChunks.MAX_BYTES),
+                "split it into several smaller objects");
     }
 
     /**

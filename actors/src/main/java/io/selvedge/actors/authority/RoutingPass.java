@@ -18,6 +18,7 @@ import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.Problem;
 import io.selvedge.model.ServiceRecordSplitter;
 import io.selvedge.model.Subject;
 import io.selvedge.wire.RecordCodec;
@@ -51,7 +52,7 @@ final class RoutingPass {
     private final String memberPrefix;
 
     private final List<CommandEnvelope> outgoing = new ArrayList<>();
-    private final List<String> problems = new ArrayList<>();
+    private final List<Problem> problems = new ArrayList<>();
 
     /** The names of some objects. */
     record Names(
@@ -179,15 +180,18 @@ final class RoutingPass {
     private void checkUid(String name, NodeIntent node, @Nullable Member member) {
         if (member == null) {
             problems.add(
-                    ("node %s has uid %s, which was already used under a"
-                                    + " different name; assign a unique uid")
-                            .formatted(name, node.uid()));
+                    Problem.error(
+                                    "node %s has uid %s, which was already used under a different name"
+                                            .formatted(name, node.uid()),
+                                    "assign a unique uid")
+                            .aboutNode(name));
         } else if (!node.uid().isEmpty() && !node.uid().equals(member.uid())) {
             problems.add(
-                    ("node %s has uid %s in its manifest, but the fabric"
-                                    + " continues to use the existing uid %s for it; remove"
-                                    + " metadata.uid")
-                            .formatted(name, node.uid(), member.uid()));
+                    Problem.error(
+                                    "node %s has uid %s in its manifest, but the fabric continues to use the existing uid %s for it"
+                                            .formatted(name, node.uid(), member.uid()),
+                                    "remove metadata.uid")
+                            .aboutNode(name));
         }
     }
 
@@ -205,10 +209,12 @@ final class RoutingPass {
                             : null;
             if (subject == null) {
                 problems.add(
-                        ("Community %s lists member %s, which is not in the"
-                                        + " fabric; add a Node with that name or remove the"
-                                        + " member")
-                                .formatted(name, member));
+                        Problem.error(
+                                        "Community %s lists member %s, which is not in the fabric"
+                                                .formatted(name, member),
+                                        "add a Node with that name or remove the member")
+                                .withCode(IntentRouter.IGNORED_MEMBER)
+                                .withSubject("communities/" + name));
             } else {
                 members.add(subject);
             }
@@ -248,11 +254,13 @@ final class RoutingPass {
         } else {
             var kind = entity.kind().name();
             problems.add(
-                    entity.kind() == EntityKind.SERVICE
-                            ? serviceTooLargeMessage(entity.id())
-                            : IntentRouter.tooLargeMessage(
-                                    kind.charAt(0) + kind.substring(1).toLowerCase(Locale.ROOT),
-                                    entity.id()));
+                    (entity.kind() == EntityKind.SERVICE
+                                    ? serviceTooLarge(entity.id())
+                                    : IntentRouter.tooLarge(
+                                            kind.charAt(0)
+                                                    + kind.substring(1).toLowerCase(Locale.ROOT),
+                                            entity.id()))
+                            .withSubject(entity.problemSubject()));
         }
     }
 
@@ -293,15 +301,17 @@ final class RoutingPass {
                 : MessageChunks.size(command.toString());
     }
 
-    /** Explains a service part that is too large although the service has been split. */
-    private static String serviceTooLargeMessage(String part) {
+    private static Problem serviceTooLarge(String part) {
         var service = ServiceRecordSplitter.serviceOf(part);
-        return (service.equals(part)
-                        ? "Service %s was not updated because its selector, external addresses and"
-                                + " source ranges exceed %d bytes; remove some of them"
-                        : "an endpoint of Service %s was not updated because its list of target"
-                                + " ports exceeds %d bytes; use the same target ports on all"
-                                + " endpoints, or split the Service")
-                .formatted(service, MessageChunks.MAX_BYTES / 2);
+        int limit = MessageChunks.MAX_BYTES / 2;
+        return service.equals(part)
+                ? Problem.error(
+                        "Service %s was not updated because its selector, external addresses and source ranges exceed %d bytes"
+                                .formatted(service, limit),
+                        "remove some of them")
+                : Problem.error(
+                        "an endpoint of Service %s was not updated because its list of target ports exceeds %d bytes"
+                                .formatted(service, limit),
+                        "use the same target ports on all endpoints, or split the Service");
     }
 }

@@ -32,6 +32,7 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.entity.PolicyEntityIds;
 import io.selvedge.actors.persistence.PersistenceIds;
+import io.selvedge.model.Problem;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -242,7 +243,7 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
                             toForward,
                             entity.receipt(after, command)));
         } else if (eventCount > 0) {
-            decision.problems().forEach(problem -> context.getLog().warn(problem));
+            decision.problems().forEach(problem -> context.getLog().warn("{}", problem));
         }
     }
 
@@ -269,15 +270,18 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
      * Truncates a list of problems to fit in one message, and appends the number of omitted
      * problems.
      */
-    static List<String> truncate(List<String> problems) {
+    static List<Problem> truncate(List<Problem> problems) {
         var first =
                 MessageChunks.first(
-                        problems.iterator(), MessageChunks::size, MessageChunks.MAX_BYTES);
+                        problems.iterator(),
+                        each -> MessageChunks.size(each.toString(), each.subject(), each.code()),
+                        MessageChunks.MAX_BYTES);
         int more = problems.size() - first.size();
         if (more > 0) {
             first.add(
-                    "%d more problems are not shown: fix the problems above to see them"
-                            .formatted(more));
+                    Problem.error(
+                            "%d more problems are not shown".formatted(more),
+                            "fix the problems above to see them"));
         }
         return first;
     }

@@ -8,6 +8,7 @@ import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.sharding.HmacMessage;
+import io.selvedge.model.Problem;
 import io.selvedge.report.ReportAck;
 import java.util.List;
 import java.util.Objects;
@@ -41,7 +42,7 @@ public sealed interface EntityMessage {
      * An entity's reply to a command.
      *
      * @param decided the number of events that the command persisted
-     * @param problems messages that each describe an error and its fix
+     * @param problems the errors that the command caused
      * @param outgoing the commands that the caller must forward to other entities. A sharded entity
      *     sends its commands itself, except for a declared node's pending request for addresses. By
      *     forwarding that request, the caller learns whether it is rejected.
@@ -50,7 +51,7 @@ public sealed interface EntityMessage {
      */
     record Outcome(
             int decided,
-            List<String> problems,
+            List<Problem> problems,
             List<CommandEnvelope> outgoing,
             @Nullable ReportAck receipt)
             implements HmacMessage {

@@ -22,6 +22,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PersistentSortedSet;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
@@ -146,10 +147,10 @@ public final class IntentReconciler {
      * Applies the desired state as far as possible, and returns a message for each remaining
      * problem.
      */
-    public SortedSet<String> reconcile(DesiredState desired)
+    public SortedSet<Problem> reconcile(DesiredState desired)
             throws NoReplyException, InterruptedException {
         var router = new IntentRouter(desired.intent(), desired.keys(), desired.revoked(), cache);
-        var problems = new TreeSet<String>();
+        var problems = new TreeSet<Problem>();
         int passes = 0;
         int eventCount;
         FabricMemberIndex before;
@@ -255,7 +256,7 @@ public final class IntentReconciler {
             IntentRouter router,
             FabricMemberIndex directory,
             SortedSet<Cidr> localRoutes,
-            SortedSet<String> problems)
+            SortedSet<Problem> problems)
             throws NoReplyException, InterruptedException {
         acked.resume(directory.intentVersion());
         var randomBytes = new byte[32];
@@ -377,8 +378,8 @@ public final class IntentReconciler {
      */
     private int sendAll(
             List<CommandEnvelope> outgoing,
-            SortedSet<String> problems,
-            BiConsumer<CommandEnvelope, List<String>> onReply)
+            SortedSet<Problem> problems,
+            BiConsumer<CommandEnvelope, List<Problem>> onReply)
             throws NoReplyException, InterruptedException {
         int eventCount = 0;
         for (var part : MessageChunks.of(outgoing, _ -> 1, MAX_IN_FLIGHT)) {

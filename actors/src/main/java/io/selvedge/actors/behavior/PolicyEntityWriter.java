@@ -14,6 +14,7 @@ import io.selvedge.actors.policy.PolicyCommand;
 import io.selvedge.actors.policy.PolicyDigests;
 import io.selvedge.actors.policy.UnsignedRecord;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Problem;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -59,7 +60,7 @@ record PolicyEntityWriter(EntityClient entities, long epoch) {
      *
      * @param desired computes the records from the keys of those that the entity has
      */
-    boolean write(EntityId id, Function<Set<String>, Desired> desired, Set<String> problems)
+    boolean write(EntityId id, Function<Set<String>, Desired> desired, Set<Problem> problems)
             throws NoReplyException, InterruptedException {
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             var current = read(id);

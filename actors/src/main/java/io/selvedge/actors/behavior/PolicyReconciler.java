@@ -19,6 +19,7 @@ import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PolicyBucket;
 import io.selvedge.model.PolicyIndex;
 import io.selvedge.model.PolicyIntent;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -89,7 +90,7 @@ public final class PolicyReconciler {
      *     remains
      */
     public record Result(
-            SortedSet<String> problems, boolean delivered, @Nullable Duration retryAfter) {}
+            SortedSet<Problem> problems, boolean delivered, @Nullable Duration retryAfter) {}
 
     /** The parts of a snapshot that a node must know before it learns of a new pod. */
     private record Rules(
@@ -104,7 +105,7 @@ public final class PolicyReconciler {
             PersistentSortedMap<String, NodeIntent> nodes,
             PolicyPacker.Packed packed) {}
 
-    private record Written(Group group, Set<String> problems) {}
+    private record Written(Group group, Set<Problem> problems) {}
 
     PolicyReconciler(EntityClient entities) {
         this.entities = entities;
@@ -118,7 +119,7 @@ public final class PolicyReconciler {
             Set<String> unconfirmed,
             Instant now)
             throws NoReplyException, InterruptedException {
-        var problems = new TreeSet<String>();
+        var problems = new TreeSet<Problem>();
         if (desired.intent().policies().unknown()
                 || directory.intentVersion().equals(IntentVersion.NONE)) {
             return new Result(problems, true, null);
@@ -237,7 +238,7 @@ public final class PolicyReconciler {
             PolicyEntityWriter writer,
             SortedMap<EntityId, Group> groups,
             boolean outdated,
-            Set<String> problems)
+            Set<Problem> problems)
             throws NoReplyException, InterruptedException {
         if (writtenGroups.isEmpty()) {
             writer.start(groups.keySet());
@@ -247,7 +248,7 @@ public final class PolicyReconciler {
             var group = entry.getValue();
             var written = writtenGroups.remove(entry.getKey());
             if (written == null || !written.group().equals(group)) {
-                var own = new TreeSet<String>();
+                var own = new TreeSet<Problem>();
                 written = new Written(group, own);
                 if (!writer.write(entry.getKey(), keys -> pods(group, keys, outdated, own), own)) {
                     problems.addAll(own);
@@ -262,7 +263,7 @@ public final class PolicyReconciler {
         return complete;
     }
 
-    private Desired pods(Group group, Set<String> keys, boolean outdated, Set<String> problems) {
+    private Desired pods(Group group, Set<String> keys, boolean outdated, Set<Problem> problems) {
         var records = new ArrayList<UnsignedRecord>();
         var again = new HashSet<String>();
         group.pods()
@@ -271,7 +272,10 @@ public final class PolicyReconciler {
                         return;
                     }
                     // The first part is published last, because it states the number of parts.
-                    for (var part : PolicyPacker.nodePods(pods, problems::add).reversed()) {
+                    for (var part :
+                            PolicyPacker.nodePods(
+                                            pods, message -> problems.add(Problem.error(message)))
+                                    .reversed()) {
                         records.add(
                                 UnsignedRecord.of(
                                         new Scope.OfNode(node), part.subject(node), part));

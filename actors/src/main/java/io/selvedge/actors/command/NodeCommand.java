@@ -8,6 +8,7 @@ import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.ReportId;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.ReportMessage.Batch;
@@ -38,7 +39,7 @@ public sealed interface NodeCommand extends EntityCommand {
      * The Fabric entity's rejection of a node's request for addresses and keys. The node's previous
      * allocation remains valid.
      */
-    record Refuse(NodeAllocationRequest claim, String problem) implements NodeCommand {}
+    record Refuse(NodeAllocationRequest claim, Problem problem) implements NodeCommand {}
 
     /**
      * Delivers records that the Node entity published earlier and that nodes still store, so that

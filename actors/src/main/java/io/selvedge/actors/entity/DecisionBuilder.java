@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.entity;
 
+import io.selvedge.model.Problem;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
@@ -14,7 +15,7 @@ public final class DecisionBuilder<E, S> {
     private final BiFunction<S, E, S> evolve;
     private final List<E> events = new ArrayList<>();
     private final List<CommandEnvelope> outgoing = new ArrayList<>();
-    private final List<String> problems = new ArrayList<>();
+    private final List<Problem> problems = new ArrayList<>();
     private S state;
 
     public DecisionBuilder(S state, BiFunction<S, E, S> evolve) {
@@ -36,7 +37,7 @@ public final class DecisionBuilder<E, S> {
         outgoing.add(envelope);
     }
 
-    public void warn(String problem) {
+    public void warn(Problem problem) {
         problems.add(problem);
     }
 

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.entity;
 
+import io.selvedge.model.Problem;
 import java.util.List;
 
 /**
@@ -13,7 +14,7 @@ import java.util.List;
  * @param problems messages that each describe an error and its fix
  */
 public record EntityDecision<E>(
-        List<E> events, List<CommandEnvelope> outgoing, List<String> problems) {
+        List<E> events, List<CommandEnvelope> outgoing, List<Problem> problems) {
     public EntityDecision {
         events = List.copyOf(events);
         outgoing = List.copyOf(outgoing);
@@ -24,7 +25,7 @@ public record EntityDecision<E>(
         return new EntityDecision<>(List.of(), List.of(), List.of());
     }
 
-    public static <E> EntityDecision<E> rejected(String problem) {
+    public static <E> EntityDecision<E> rejected(Problem problem) {
         return new EntityDecision<>(List.of(), List.of(), List.of(problem));
     }
 }

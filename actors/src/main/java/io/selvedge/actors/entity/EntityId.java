@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.entity;
 
+import io.selvedge.model.ServiceRecordSplitter;
 import java.util.Comparator;
 
 /**
@@ -21,5 +22,17 @@ public record EntityId(EntityKind kind, String id) implements Comparable<EntityI
     @Override
     public String toString() {
         return kind + " " + id;
+    }
+
+    /**
+     * Returns the Kubernetes object that the entity's ID names, or an empty string if it names
+     * none.
+     */
+    public String problemSubject() {
+        return switch (kind) {
+            case COMMUNITY -> "communities/" + id;
+            case SERVICE -> "services/" + ServiceRecordSplitter.serviceOf(id);
+            default -> "";
+        };
     }
 }

@@ -39,6 +39,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.Revocation;
+import io.selvedge.model.Problem;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -72,9 +73,10 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
                     state instanceof Initialized initialized
                             ? new NodeAllocator(initialized, allocate).decide()
                             : EntityDecision.rejected(
-                                    ("cannot allocate addresses for uid %s: the fabric has"
-                                                    + " not been created yet")
-                                            .formatted(allocate.uid()));
+                                    Problem.error(
+                                            ("cannot allocate addresses for uid %s: the fabric has"
+                                                            + " not been created yet")
+                                                    .formatted(allocate.uid())));
             case FabricCommand.Prune prune -> prune(state, prune);
             case Recover recovered -> recoverRecords(state, recovered);
             case ReportLostRecords stale -> recoverEntity(state, stale);
@@ -234,9 +236,10 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
         var builder = new DecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
         if (!(state instanceof Initialized initialized)) {
             return EntityDecision.rejected(
-                    ("cannot recover the records of %s yet: the fabric's own records"
-                                    + " have not been recovered")
-                            .formatted(command.entity()));
+                    Problem.error(
+                            ("cannot recover the records of %s yet: the fabric's own records"
+                                            + " have not been recovered")
+                                    .formatted(command.entity())));
         }
         var entity = command.entity();
         boolean hasResource =

@@ -16,6 +16,7 @@ import io.selvedge.actors.fabric.FabricState.Initialized;
 import io.selvedge.actors.fabric.FabricState.Uninitialized;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Problem;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.Signer;
 import java.nio.charset.StandardCharsets;
@@ -52,7 +53,7 @@ final class IntentApplier {
             return builder.build();
         }
         if (builder.state() instanceof Initialized initialized) {
-            String validationError = validationError(initialized);
+            var validationError = validationError(initialized);
             if (validationError != null) {
                 builder.warn(validationError);
                 return builder.build();
@@ -70,9 +71,10 @@ final class IntentApplier {
         if (requested != null) {
             if (overlapsAny(requested, otherCidrs())) {
                 builder.warn(
-                        ("spec.fabricCIDR %s overlaps a cluster CIDR, service CIDR"
-                                        + " or pod pool; choose a different range for spec.fabricCIDR")
-                                .formatted(requested));
+                        Problem.error(
+                                "spec.fabricCIDR %s overlaps a cluster CIDR, service CIDR or pod pool"
+                                        .formatted(requested),
+                                "choose a different range for spec.fabricCIDR"));
                 return false;
             }
             builder.emit(new Created(command.fabric().cluster(), FIRST_EPOCH, requested));
@@ -86,9 +88,9 @@ final class IntentApplier {
                         .toList();
         if (free.isEmpty()) {
             builder.warn(
-                    "cannot choose a fabric CIDR because every /16 of 100.64.0.0/10"
-                            + " overlaps a cluster CIDR, service CIDR, pod pool or local"
-                            + " route; free one of these prefixes or set spec.fabricCIDR");
+                    Problem.error(
+                            "cannot choose a fabric CIDR because every /16 of 100.64.0.0/10 overlaps a cluster CIDR, service CIDR, pod pool or local route",
+                            "free one of these prefixes or set spec.fabricCIDR"));
             return false;
         }
         int choice = Math.floorMod(command.randomBytes().longAt(0), free.size());
@@ -96,32 +98,34 @@ final class IntentApplier {
         return true;
     }
 
-    private @Nullable String validationError(Initialized state) {
+    private @Nullable Problem validationError(Initialized state) {
         String requested = command.fabric().cluster();
         if (!requested.equals(state.cluster())) {
-            return ("the Fabric is named %s, but this authority manages fabric %s; restore"
-                            + " the original name, or start a new authority with a new state"
-                            + " directory")
-                    .formatted(requested, state.cluster());
+            return Problem.error(
+                    "the Fabric is named %s, but this authority manages fabric %s"
+                            .formatted(requested, state.cluster()),
+                    "restore the original name, or start a new authority with a new state directory");
         }
         if (!command.digest().equals(state.digest())
                 && command.baseRevision() != state.revision()) {
-            return ("the intent is based on revision %d, but the current revision is %d;"
-                            + " read the intent again")
-                    .formatted(command.baseRevision(), state.revision());
+            return Problem.error(
+                    "the intent is based on revision %d, but the current revision is %d"
+                            .formatted(command.baseRevision(), state.revision()),
+                    "read the intent again");
         }
         var prefix = state.allocations().fabricCidr();
         var requestedCidr = command.fabric().fabricCidr();
         if (requestedCidr != null && !requestedCidr.equals(prefix)) {
-            return ("spec.fabricCIDR is %s, but the fabric was created with %s, which"
-                            + " cannot be changed; restore the original value, or start a new"
-                            + " authority with a new state directory")
-                    .formatted(requestedCidr, prefix);
+            return Problem.error(
+                    "spec.fabricCIDR is %s, but the fabric was created with %s, which cannot be changed"
+                            .formatted(requestedCidr, prefix),
+                    "restore the original value, or start a new authority with a new state directory");
         }
         if (overlapsAny(prefix, otherCidrs())) {
-            return ("a cluster CIDR, service CIDR or pod pool overlaps the fabric CIDR %s;"
-                            + " choose a range that does not overlap it")
-                    .formatted(prefix);
+            return Problem.error(
+                    "a cluster CIDR, service CIDR or pod pool overlaps the fabric CIDR %s"
+                            .formatted(prefix),
+                    "choose a range that does not overlap it");
         }
         return null;
     }
@@ -174,9 +178,11 @@ final class IntentApplier {
                     var known = before.members().get(name);
                     if (known == null && taken.contains(requested)) {
                         builder.warn(
-                                ("node %s has uid %s, which was already used under a"
-                                                + " different name; assign a unique uid")
-                                        .formatted(name, requested));
+                                Problem.error(
+                                                "node %s has uid %s, which was already used under a different name"
+                                                        .formatted(name, requested),
+                                                "assign a unique uid")
+                                        .aboutNode(name));
                     } else if (known == null) {
                         String uid = requested.isEmpty() ? newUid(name, taken) : requested;
                         taken.add(uid);

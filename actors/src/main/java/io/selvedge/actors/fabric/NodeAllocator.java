@@ -20,10 +20,12 @@ import io.selvedge.actors.fabric.FabricState.Member;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent.PodPool;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -60,23 +62,28 @@ final class NodeAllocator {
         if (member == null || !matchesClaim(member) || isSuperseded()) {
             return EntityDecision.nothing();
         }
-        String problem = findConflict();
+        var problem = findConflict();
         var address = allocations.addresses().get(uid);
         if (problem == null && address == null) {
             address = allocations.nextAddress(FIRST_ADDRESS);
             if (address == null) {
                 problem =
-                        ("node %s cannot get a fabric address because %s is"
-                                        + " exhausted; create a new fabric to add more nodes")
-                                .formatted(claim.name(), allocations.fabricCidr());
+                        Problem.error(
+                                "node %s cannot get a fabric address because %s is exhausted"
+                                        .formatted(claim.name(), allocations.fabricCidr()),
+                                "create a new fabric to add more nodes");
             } else {
                 events.add(new AddressAllocated(uid, address));
             }
         }
         if (problem != null || address == null) {
-            return answer(List.of(), new NodeCommand.Refuse(claim, String.valueOf(problem)));
+            return refuse(Objects.requireNonNull(problem));
         }
         return grant(address);
+    }
+
+    private EntityDecision<FabricEvent> refuse(Problem problem) {
+        return answer(List.of(), new NodeCommand.Refuse(claim, problem.aboutNode(claim.name())));
     }
 
     private boolean matchesClaim(Member member) {
@@ -99,11 +106,12 @@ final class NodeAllocator {
     private EntityDecision<FabricEvent> grant(IpAddress address) {
         var pods = claim.podCidrs().isEmpty() ? fromPools() : fromManifest();
         if (pods == null) {
-            String problem =
-                    ("node %s cannot get a pod CIDR because all pod pools are"
-                                    + " exhausted; add a pool to spec.podPools of the Fabric")
-                            .formatted(claim.name());
-            return answer(List.of(), new NodeCommand.Refuse(claim, problem));
+            var problem =
+                    Problem.error(
+                            "node %s cannot get a pod CIDR because all pod pools are exhausted"
+                                    .formatted(claim.name()),
+                            "add a pool to spec.podPools of the Fabric");
+            return refuse(problem);
         }
         var keys = claim.keys();
         if (keys != null && !uid.equals(allocations.recordKeys().get(keys.recordKey()))) {
@@ -114,25 +122,28 @@ final class NodeAllocator {
         return answer(events, new NodeCommand.Grant(claim, new NodeAllocation(address, pods)));
     }
 
-    private @Nullable String findConflict() {
+    private @Nullable Problem findConflict() {
         var keys = claim.keys();
         if (keys != null && isKeyOfAnother(keys)) {
-            return ("node %s is registered with a key that belongs to a different host;"
-                            + " register unique keys for it")
-                    .formatted(claim.name());
+            return Problem.error(
+                    "node %s is registered with a key that belongs to a different host"
+                            .formatted(claim.name()),
+                    "register unique keys for it");
         }
         for (var cidr : Cidr.widest(claim.podCidrs())) {
             for (var overlap : allocations.overlappingPods(cidr).entrySet()) {
                 if (!overlap.getValue().uid().equals(uid)) {
-                    return ("pod CIDR %s of node %s overlaps %s of node %s; choose a pod"
-                                    + " CIDR that is not in use")
-                            .formatted(cidr, claim.name(), overlap.getKey(), nameOf(overlap));
+                    return Problem.error(
+                            "pod CIDR %s of node %s overlaps %s of node %s"
+                                    .formatted(
+                                            cidr, claim.name(), overlap.getKey(), nameOf(overlap)),
+                            "choose a pod CIDR that is not in use");
                 }
                 if (overlap.getValue().fromPool() && !overlap.getKey().contains(cidr)) {
-                    return ("pod CIDR %s of node %s is wider than its allocated pod CIDR"
-                                    + " %s; specify the allocated CIDR or a CIDR that does not"
-                                    + " overlap it")
-                            .formatted(cidr, claim.name(), overlap.getKey());
+                    return Problem.error(
+                            "pod CIDR %s of node %s is wider than its allocated pod CIDR %s"
+                                    .formatted(cidr, claim.name(), overlap.getKey()),
+                            "specify the allocated CIDR or a CIDR that does not overlap it");
                 }
             }
         }
@@ -209,7 +220,9 @@ final class NodeAllocator {
     private EntityDecision<FabricEvent> answer(List<FabricEvent> decided, NodeCommand answer) {
         var node = new Subject(state.cluster(), uid).toString();
         var problems =
-                answer instanceof NodeCommand.Refuse(_, var why) ? List.of(why) : List.<String>of();
+                answer instanceof NodeCommand.Refuse(_, var why)
+                        ? List.of(why)
+                        : List.<Problem>of();
         return new EntityDecision<>(decided, List.of(new CommandEnvelope(node, answer)), problems);
     }
 }

@@ -13,6 +13,7 @@ import io.selvedge.actors.publication.PublicationBuilder;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -61,23 +62,27 @@ final class GrantPublisher {
         String name = declared.spec().node().name();
         var registered = RequestsToFabricEntity.keys(declared);
         if (registered == null) {
-            builder.warn(NodeEntity.notJoinedMessage(name));
+            builder.warn(NodeEntity.notJoined(name));
             return;
         }
         if (RequestsToFabricEntity.isRevoked(declared, registered)) {
             builder.warn(
-                    ("node %s is registered with a revoked record key; register new"
-                                    + " keys for it")
-                            .formatted(name));
+                    Problem.error(
+                                    "node %s is registered with a revoked record key"
+                                            .formatted(name),
+                                    "register new keys for it")
+                            .aboutNode(name));
             retainGrant(declared, publication);
             return;
         }
         if (declared.spec().node().usesUndeclaredCalico()) {
             // The node's plan would create a bridge on addresses that running Calico pods use.
             builder.warn(
-                    ("node %s cannot get a new grant because Calico manages its"
-                                    + " pods; set spec.cloudCNI: calico in the Fabric")
-                            .formatted(name));
+                    Problem.error(
+                                    "node %s cannot get a new grant because Calico manages its pods"
+                                            .formatted(name),
+                                    "set spec.cloudCNI: calico in the Fabric")
+                            .aboutNode(name));
             retainGrant(declared, publication);
             return;
         }
@@ -134,9 +139,11 @@ final class GrantPublisher {
             return proof;
         }
         builder.warn(
-                ("node %s has a proof of key possession for a different authority,"
-                                + " so its grant omits the proof; register its keys again")
-                        .formatted(declared.spec().node().name()));
+                Problem.error(
+                                "node %s has a proof of key possession for a different authority, so its grant omits the proof"
+                                        .formatted(declared.spec().node().name()),
+                                "register its keys again")
+                        .aboutNode(declared.spec().node().name()));
         return Bytes.EMPTY;
     }
 

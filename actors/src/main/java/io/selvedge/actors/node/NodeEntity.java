@@ -14,6 +14,7 @@ import io.selvedge.actors.node.NodeState.Removed;
 import io.selvedge.actors.node.NodeState.RetainedData;
 import io.selvedge.actors.node.NodeState.Unknown;
 import io.selvedge.actors.publication.RecordRecovery;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -30,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * exactly once and forwards tunnel reports to the Tunnel entities.
  */
 public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeState> {
+    /** The code of the problem that no host has joined as a declared node. */
+    public static final String NOT_JOINED = "not-joined";
+
     private final Subject node;
     private final Signer signer;
 
@@ -38,10 +42,12 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
         this.signer = signer;
     }
 
-    /** Returns the problem that the entity reports until a host has joined under a node's name. */
-    public static String notJoinedMessage(String name) {
-        return "node %s has no registered keys yet; run 'selvedge invite %s' to let its host join"
-                .formatted(name, name);
+    static Problem notJoined(String name) {
+        return Problem.error(
+                        "node %s has no registered keys yet".formatted(name),
+                        "run 'selvedge invite %s' to let its host join".formatted(name))
+                .withCode(NOT_JOINED)
+                .aboutNode(name);
     }
 
     @Override
@@ -72,7 +78,7 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
             case NodeCommand.Refuse(var claim, var problem) -> {
                 if (claim.equals(RequestsToFabricEntity.claim(state))
                         && RequestsToFabricEntity.isUnanswered(state)) {
-                    builder.emit(new NodeEvent.Refused(claim, problem));
+                    builder.emit(new NodeEvent.Refused(claim, problem.toString()));
                 }
                 builder.warn(problem);
             }

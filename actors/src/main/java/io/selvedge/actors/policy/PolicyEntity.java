@@ -22,6 +22,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PolicyBucket;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
@@ -131,8 +132,9 @@ public final class PolicyEntity
                 events.add(new Published(signer.sign(header, record.payload()), record.digest()));
             } catch (IllegalArgumentException invalid) {
                 builder.warn(
-                        "network policies were not updated: failed to publish record %s: %s"
-                                .formatted(record.key(), invalid.getMessage()));
+                        Problem.error(
+                                "network policies were not updated: failed to publish record %s: %s"
+                                        .formatted(record.key(), invalid.getMessage())));
                 return;
             }
         }

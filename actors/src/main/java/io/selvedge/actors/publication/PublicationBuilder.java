@@ -6,6 +6,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.Roster;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
@@ -40,7 +41,7 @@ public final class PublicationBuilder {
     private final String cluster;
     private final @Nullable Scope scope;
     private final List<SignedRecord> records = new ArrayList<>();
-    private final List<String> problems = new ArrayList<>();
+    private final List<Problem> problems = new ArrayList<>();
     private final SortedSet<Bytes> live = new TreeSet<>();
     private PublicationState published;
     private long publicationNumber;
@@ -123,7 +124,7 @@ public final class PublicationBuilder {
      * Returns an error message for each record that could not be signed. The previous version of
      * such a record remains in effect.
      */
-    public List<String> problems() {
+    public List<Problem> problems() {
         return List.copyOf(problems);
     }
 
@@ -205,8 +206,9 @@ public final class PublicationBuilder {
             published = published.with(record);
         } catch (IllegalArgumentException invalid) {
             problems.add(
-                    "failed to publish record %s of %s: %s"
-                            .formatted(payload.type(), subject, invalid.getMessage()));
+                    Problem.error(
+                            "failed to publish record %s of %s: %s"
+                                    .formatted(payload.type(), subject, invalid.getMessage())));
         }
     }
 }

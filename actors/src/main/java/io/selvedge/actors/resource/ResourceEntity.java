@@ -162,6 +162,9 @@ public abstract sealed class ResourceEntity
         publication.records().forEach(record -> builder.emit(new ResourceEvent.Published(record)));
         publication
                 .problems()
-                .forEach(problem -> builder.warn(title() + " was not updated: " + problem));
+                .forEach(problem ->
+                        builder.warn(
+                                problem.withPrefix(title() + " was not updated: ")
+                                        .withSubject(new EntityId(kind, name).problemSubject())));
     }
 }

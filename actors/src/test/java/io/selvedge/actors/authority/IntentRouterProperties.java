@@ -21,6 +21,7 @@ import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PolicyIntent;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Role;
 import io.selvedge.model.ServiceSpec;
 import java.util.List;
@@ -93,7 +94,10 @@ class IntentRouterProperties {
             var routed = router.route(directory, acked);
             assertThat(routed).isEqualTo(full.route(directory, ackedInFull));
             for (var envelope : routed.outgoing()) {
-                var problems = random.nextInt(5) > 0 ? List.<String>of() : List.of("failed");
+                var problems =
+                        random.nextInt(5) > 0
+                                ? List.<Problem>of()
+                                : List.of(Problem.error("failed"));
                 acked.onReply(envelope, problems);
                 ackedInFull.onReply(envelope, problems);
             }

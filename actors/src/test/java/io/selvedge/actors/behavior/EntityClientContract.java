@@ -8,6 +8,7 @@ import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
@@ -28,7 +29,7 @@ abstract class EntityClientContract {
      * The result of one run of the entities: the published records, the number of journaled events
      * and the reported problems.
      */
-    record RunResult(List<SignedRecord> published, long events, Collection<String> problems) {}
+    record RunResult(List<SignedRecord> published, long events, Collection<Problem> problems) {}
 
     /**
      * Starts the entities on the named journal, feeds them the records stored on the nodes, applies
@@ -56,6 +57,7 @@ abstract class EntityClientContract {
         var result = run("a", FABRIC.unregistered(2), List.of());
 
         assertThat(result.problems())
+                .map(Problem::toString)
                 .containsExactly(
                         "node node2 has no registered keys yet; run 'selvedge invite node2' to let its host join");
         assertThat(ReconcilerFixtures.payloads(result.published(), NodeGrant.class)).hasSize(2);

@@ -26,6 +26,7 @@ import io.selvedge.actors.serialization.JournalJacksonModule;
 import io.selvedge.actors.sharding.AuthoritySharding;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.ReportCause;
@@ -127,7 +128,7 @@ class EntityMessageTest {
     @ParameterizedTest
     @MethodSource("receipts")
     void roundTripsReceipts(ReportAck receipt) {
-        var sent = new Outcome(3, List.of("a problem"), List.of(), receipt);
+        var sent = new Outcome(3, List.of(Problem.error("a problem", "a fix")), List.of(), receipt);
         assertThat(KIT.serializationTestKit().verifySerialization(sent, true)).isEqualTo(sent);
     }
 }

@@ -3,6 +3,7 @@
 package io.selvedge.actors.behavior;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import com.sun.management.ThreadMXBean;
 import io.selvedge.actors.authority.FabricFixture;
@@ -26,6 +27,7 @@ import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PolicyIntent;
+import io.selvedge.model.Problem;
 import io.selvedge.model.ServiceSpec;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
@@ -333,7 +335,8 @@ class IntentReconcilerTest {
         entities.recipients.clear();
 
         assertThat(reconciler.reconcile(waiting))
-                .containsExactly(NodeEntity.notJoinedMessage("node3"));
+                .extracting(Problem::code, Problem::subject)
+                .containsExactly(tuple(NodeEntity.NOT_JOINED, "nodes/node3"));
         assertThat(entities.recipients).extracting(EntityId::kind).containsOnly(EntityKind.FABRIC);
         assertThat(reconciler.reconcile(ReconcilerFixtures.desiredState(FABRIC))).isEmpty();
     }

@@ -15,6 +15,7 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
+import io.selvedge.model.Problem;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -67,7 +68,7 @@ final class MessageSizeRecorder implements EntityClient {
     public CompletionStage<Outcome> send(CommandEnvelope envelope) {
         var pending = new ArrayDeque<>(List.of(envelope));
         int decided = 0;
-        var problems = new ArrayList<String>();
+        var problems = new ArrayList<Problem>();
         for (var next = pending.poll(); next != null; next = pending.poll()) {
             var outcome = handle(factory.of(next.to()), next);
             pending.addAll(outcome.outgoing());

@@ -100,7 +100,7 @@ class MessageSizeTest {
         var before = entities();
         var reconciler = new IntentReconciler(before, "beijing", new Random(1));
         assertThat(reconciler.reconcile(desiredState(0, NODES)))
-                .allMatch(problem -> problem.contains("key"));
+                .allMatch(problem -> problem.toString().contains("key"));
         reconciler.reconcile(desiredState(NODES / 2, NODES + NODES / 2));
         report(before);
         before.maxSizes().forEach((kind, size) -> maxSizes.merge(kind, size, Math::max));

@@ -110,7 +110,7 @@ class FabricEntityTest {
     }
 
     private String rejection(int node, NodeAllocationRequest claim) {
-        return ((NodeCommand.Refuse) answer(node, claim)).problem();
+        return ((NodeCommand.Refuse) answer(node, claim)).problem().toString();
     }
 
     private Object answer(int node, NodeAllocationRequest claim) {

@@ -13,6 +13,7 @@ import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Subject;
 import io.selvedge.pki.IkeKeys;
@@ -34,7 +35,7 @@ class GrantedPossessionTest {
     private static final Subject NODE = new Subject("beijing", "uid-1");
 
     private final RecordSigner authority = FabricFixture.signer();
-    private final List<String> problems = new ArrayList<>();
+    private final List<Problem> problems = new ArrayList<>();
 
     @Test
     void includesProofOfPossessionInGrant() {
@@ -50,6 +51,7 @@ class GrantedPossessionTest {
 
         assertThat(grant.possession()).isEqualTo(Bytes.EMPTY);
         assertThat(problems)
+                .map(Problem::toString)
                 .contains(
                         "node node1 has a proof of key possession for a different authority, so its grant omits the proof; register its keys again");
     }

@@ -5,6 +5,7 @@ package io.selvedge.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.kubernetes.ClusterVersionFile;
@@ -14,6 +15,7 @@ import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.kube.status.FastForwardClock;
 import io.selvedge.kube.status.KubeStatusWriter;
+import io.selvedge.model.Problem;
 import io.selvedge.testkit.SharesFixture;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -332,8 +334,15 @@ class KubernetesStatusIT {
     void reportsEntityRejectionOnAffectedNode() throws IOException {
         status.updateRejections(
                 List.of(
-                        "pod CIDR 10.244.2.0/24 of node node2 overlaps 10.244.2.0/25 of node node1; choose a pod CIDR that is not in use",
-                        "node node1 has no registered keys yet; run 'selvedge invite node1' to let its host join"));
+                        Problem.error(
+                                        "pod CIDR 10.244.2.0/24 of node node2 overlaps 10.244.2.0/25 of node node1",
+                                        "choose a pod CIDR that is not in use")
+                                .aboutNode("node2"),
+                        Problem.error(
+                                        "node node1 has no registered keys yet",
+                                        "run 'selvedge invite node1' to let its host join")
+                                .withCode(NodeEntity.NOT_JOINED)
+                                .aboutNode("node1")));
 
         kubectl("wait", "--for=condition=SelvedgeAccepted=False", "node/node2", "--timeout=60s");
         assertThat(kubectl("get", "node/node2", "-o", "json"))

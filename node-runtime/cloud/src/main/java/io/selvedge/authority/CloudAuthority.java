@@ -33,6 +33,7 @@ import io.selvedge.membership.ReloadingTlsContext;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.report.ReportSink;
@@ -291,7 +292,8 @@ public final class CloudAuthority implements NodeAuthority {
             IntentController.Progress progress,
             JournalPruning pruning) {
         var problems = Stream.concat(progress.problems().stream(), pruning.problems().stream());
-        return new LiveFabricStatus(lastSeen, problems.toList(), progress.manifestHash());
+        return new LiveFabricStatus(
+                lastSeen, problems.map(Problem::toString).toList(), progress.manifestHash());
     }
 
     @Override
@@ -327,7 +329,9 @@ public final class CloudAuthority implements NodeAuthority {
 
     @Override
     public List<String> problems() {
-        return controller == null ? List.of() : controller.problems();
+        return controller == null
+                ? List.of()
+                : controller.problems().stream().map(Problem::toString).toList();
     }
 
     @Override

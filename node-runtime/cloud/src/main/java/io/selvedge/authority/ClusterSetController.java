@@ -12,6 +12,7 @@ import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.Intent;
+import io.selvedge.model.Problem;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecords;
@@ -105,7 +106,7 @@ final class ClusterSetController {
      * @param onInvalidFile receives a message for each invalid file of the store
      */
     ClusterSetAssembler.Result plan(
-            Intent intent, Predicate<String> isAbsent, Consumer<String> onInvalidFile)
+            Intent intent, Predicate<String> isAbsent, Consumer<Problem> onInvalidFile)
             throws IOException,
                     IntentReconciler.NoReplyException,
                     InterruptedException,

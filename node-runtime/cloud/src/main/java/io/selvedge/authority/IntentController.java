@@ -7,6 +7,7 @@ import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.EntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
+import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.authority.clusterset.ClusterSetAssembler;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RegistrationStore;
@@ -19,6 +20,7 @@ import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.kube.status.KubeStatusWriter;
 import io.selvedge.membership.ClusterComponent;
 import io.selvedge.model.Intent;
+import io.selvedge.model.Problem;
 import io.selvedge.node.status.IntentSourceState;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
@@ -36,6 +38,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -84,10 +87,10 @@ final class IntentController implements AutoCloseable {
     private @Nullable Thread thread;
 
     private volatile RegistrationStore.@Nullable Snapshot keys;
-    private volatile Map<String, String> nodeProblems = Map.of();
-    private SortedSet<String> unfulfilled = new TreeSet<>();
+    private volatile Map<String, Problem> nodeProblems = Map.of();
+    private SortedSet<Problem> unfulfilled = new TreeSet<>();
     private List<ManifestError> clusterSetErrors = List.of();
-    private NavigableSet<String> clusterSetProblems = new TreeSet<>();
+    private NavigableSet<Problem> clusterSetProblems = new TreeSet<>();
 
     private volatile Progress lastProgress = Progress.NONE;
     private volatile boolean initialized;
@@ -100,10 +103,10 @@ final class IntentController implements AutoCloseable {
      * @param manifestHash the {@link IntentLoader#acceptedHash} of the last desired state that was
      *     sent to the entities completely; null before the first
      * @param keys the registered keys of that desired state, by node name
-     * @param problems the messages for all current problems
+     * @param problems all current problems
      */
     record Progress(
-            @Nullable String manifestHash, Map<String, NodeKeys> keys, List<String> problems) {
+            @Nullable String manifestHash, Map<String, NodeKeys> keys, List<Problem> problems) {
         static final Progress NONE = new Progress(null, Map.of(), List.of());
 
         Progress {
@@ -255,7 +258,7 @@ final class IntentController implements AutoCloseable {
         }
         var problem = nodeProblems.get(node);
         if (problem != null) {
-            return Optional.of(problem);
+            return Optional.of(problem.toString());
         }
         return loader.declaresNode(node)
                 ? Optional.of(
@@ -332,7 +335,7 @@ final class IntentController implements AutoCloseable {
         lossCheck.loadSettings();
         var problems = loader.load();
         if (status != null) {
-            problems.addAll(status.lastError().stream().toList());
+            problems.addAll(status.lastError().stream().map(Problem::error).toList());
         }
         var desired = loader.intent();
         var registered = keys;
@@ -342,9 +345,10 @@ final class IntentController implements AutoCloseable {
         }
         if (!desired.fabric().cluster().equals(cores.cluster())) {
             problems.add(
-                    ("the Fabric is named %s, but this authority belongs to fabric"
-                                    + " %s; restore the original name, or enroll a new fabric")
-                            .formatted(desired.fabric().cluster(), cores.cluster()));
+                    Problem.error(
+                            "the Fabric is named %s, but this authority belongs to fabric %s"
+                                    .formatted(desired.fabric().cluster(), cores.cluster()),
+                            "restore the original name, or enroll a new fabric"));
             reportProgress(problems);
             return;
         }
@@ -374,7 +378,7 @@ final class IntentController implements AutoCloseable {
         }
         if (status != null) {
             status.updateRejections(unfulfilled);
-            status.updateNodeWarnings(nodeProblems);
+            status.updateNodeWarnings(nodeProblems.values());
         }
         addNodeProblems();
         problems.addAll(services.problems());
@@ -400,8 +404,9 @@ final class IntentController implements AutoCloseable {
             return plan.intent();
         } catch (IOException failure) {
             clusterSetProblems.add(
-                    "failed to update the cluster set: %s; check the authority's directory and its disk"
-                            .formatted(failure.getMessage()));
+                    Problem.error(
+                            "failed to update the cluster set: %s".formatted(failure.getMessage()),
+                            "check the authority's directory and its disk"));
             return ClusterSetAssembler.withSharedCommunities(desired, clusterSet.view());
         }
     }
@@ -431,14 +436,14 @@ final class IntentController implements AutoCloseable {
      * replace the advice to invite such a node, because an invitation would not help.
      */
     private void addNodeProblems() {
-        nodeProblems.forEach((node, problem) -> {
-            var notJoined = "node %s has no registered keys".formatted(node);
-            unfulfilled.subSet(notJoined, notJoined + Character.MAX_VALUE).clear();
-            unfulfilled.add(problem);
-        });
+        var subjects =
+                nodeProblems.values().stream().map(Problem::subject).collect(Collectors.toSet());
+        unfulfilled.removeIf(each ->
+                each.code().equals(NodeEntity.NOT_JOINED) && subjects.contains(each.subject()));
+        unfulfilled.addAll(nodeProblems.values());
     }
 
-    List<String> problems() {
+    List<Problem> problems() {
         return lastProgress.problems();
     }
 
@@ -447,15 +452,15 @@ final class IntentController implements AutoCloseable {
     }
 
     @SafeVarargs
-    private void reportProgress(SortedSet<String>... problemSets) {
-        var now = new TreeSet<String>();
+    private void reportProgress(SortedSet<Problem>... problemSets) {
+        var now = new TreeSet<Problem>();
         for (var some : problemSets) {
             now.addAll(some);
         }
         var progress = new Progress(deliveredHash, deliveredKeys, List.copyOf(now));
         if (!progress.equals(lastProgress)) {
             lastProgress.problems().forEach(now::remove);
-            now.forEach(LOG::warn);
+            now.forEach(each -> LOG.warn("{}", each));
             lastProgress = progress;
             listener.accept(progress);
         }

@@ -22,6 +22,7 @@ import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
+import io.selvedge.model.Problem;
 import io.selvedge.node.status.IntentSourceState;
 import java.io.IOException;
 import java.util.List;
@@ -125,13 +126,13 @@ final class IntentLoader implements AutoCloseable {
      * Loads the latest declared objects into the intent, and returns messages for the parts that
      * were rejected.
      */
-    SortedSet<String> load() throws IOException {
+    SortedSet<Problem> load() throws IOException {
         var problems = loadDeclared();
-        effectiveIntent.damageReport().ifPresent(report -> problems.add(report));
+        effectiveIntent.damageReport().ifPresent(report -> problems.add(Problem.error(report)));
         return problems;
     }
 
-    private SortedSet<String> loadDeclared() throws IOException {
+    private SortedSet<Problem> loadDeclared() throws IOException {
         return switch (declared) {
             case null -> new TreeSet<>();
             case DeclaredObjects.Unreadable(var reason) -> {
@@ -185,12 +186,13 @@ final class IntentLoader implements AutoCloseable {
      * desired state stays in effect, and is loaded from disk after a restart, so that nodes can
      * still join and be revoked.
      */
-    private SortedSet<String> onUnreadable(String reason) {
+    private SortedSet<Problem> onUnreadable(String reason) {
         if (intent == null
                 && effectiveIntent.stored(sourceName) instanceof IntentResult.Loaded loaded) {
             accept(loaded);
         }
-        return new TreeSet<>(List.of(reason + "; the previous desired state stays in effect"));
+        return new TreeSet<>(
+                List.of(Problem.error(reason + "; the previous desired state stays in effect")));
     }
 
     /** Returns the state of the source, for the node's metrics. Any thread may call this method. */

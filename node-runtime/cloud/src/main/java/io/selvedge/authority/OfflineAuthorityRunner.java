@@ -23,6 +23,7 @@ import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.PolicyIntent;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
@@ -118,7 +119,7 @@ public final class OfflineAuthorityRunner {
             AuthorityDirectories directories,
             JournalSettings settings,
             DesiredState desired,
-            List<String> problems)
+            List<Problem> problems)
             throws IOException {
         var cluster = desired.intent().fabric().cluster();
         var cores = new EntityFactory(cluster, RecordKeyFile.read(directories.key()));
@@ -132,7 +133,7 @@ public final class OfflineAuthorityRunner {
             all.addAll(reconciler.reconcilePolicies(desired, false, Instant.now()).problems());
             var published = new ArrayList<>(reconciler.published());
             published.addAll(reconciler.publishedPolicies());
-            return new Result.Enrolled(published, all);
+            return new Result.Enrolled(published, all.stream().map(Problem::toString).toList());
         } catch (JournalException | IntentReconciler.NoReplyException failure) {
             throw new IOException(failure.getMessage(), failure);
         } catch (InterruptedException stopped) {

@@ -4,6 +4,7 @@ package io.selvedge.authority;
 
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.model.Backoff;
+import io.selvedge.model.Problem;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Set;
@@ -24,7 +25,7 @@ final class PolicyPublisher {
     private Backoff backoff = Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(30));
     private long due = Long.MAX_VALUE;
     private long suspendedUntil;
-    private Set<String> problems = Set.of();
+    private Set<Problem> problems = Set.of();
 
     /** Whether the source has delivered objects whose policy records are not all published. */
     private boolean unpublished;
@@ -69,8 +70,9 @@ final class PolicyPublisher {
             LOG.info("failed to publish the network policies, retrying: {}", failure.getMessage());
             problems =
                     Set.of(
-                            "network policies are not published because the authority does not"
-                                    + " respond; check its journal");
+                            Problem.error(
+                                    "network policies are not published because the authority does not respond",
+                                    "check its journal"));
             lossCheck.invalidate();
             suspendedUntil = uptimeMillis.getAsLong() + backoff.pause().toMillis();
             due = suspendedUntil;
@@ -79,7 +81,7 @@ final class PolicyPublisher {
         }
     }
 
-    Set<String> problems() {
+    Set<Problem> problems() {
         return problems;
     }
 

@@ -4,6 +4,7 @@ package io.selvedge.authority;
 
 import io.selvedge.imports.DerivedServiceAllocator;
 import io.selvedge.model.Intent;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.EndpointOutageTracker;
@@ -82,7 +83,7 @@ final class ServiceIntentAdjuster {
                 desired.policies());
     }
 
-    Collection<String> problems() {
+    Collection<Problem> problems() {
         return derivedServices.problems();
     }
 

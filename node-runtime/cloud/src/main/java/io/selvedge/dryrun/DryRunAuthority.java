@@ -10,6 +10,7 @@ import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.authority.clusterset.ClusterSetAssembler;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Intent;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecords;
@@ -87,7 +88,9 @@ final class DryRunAuthority {
                                     new TreeSet<>()));
             var decoded = new ArrayList<>(nonAuthorityRecords);
             reconciler.published().forEach(record -> record.decode().ifPresent(decoded::add));
-            return new Result(View.of(decoded, snapshot.root()), problems);
+            return new Result(
+                    View.of(decoded, snapshot.root()),
+                    new TreeSet<>(problems.stream().map(Problem::toString).toList()));
         } catch (IntentReconciler.NoReplyException | InterruptedException never) {
             throw new IllegalStateException(
                     "internal error: the simulated authority of the dry run did not respond to a"

@@ -9,6 +9,7 @@ import io.selvedge.model.InvertedIndex;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.Problem;
 import io.selvedge.model.ServiceSpec;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -38,7 +39,7 @@ public final class DerivedServiceAllocator {
     /** The Services of the previous run that have not been requested since the restart. */
     private final Set<String> unconfirmed = new HashSet<>();
 
-    private final SortedSet<String> problems = new TreeSet<>();
+    private final SortedSet<Problem> problems = new TreeSet<>();
     private final InvertedIndex<IpAddress, ServiceIntent> declaredByAddress =
             new InvertedIndex<>(service -> service.spec().clusterIps());
 
@@ -96,9 +97,10 @@ public final class DerivedServiceAllocator {
         for (var service : request.services()) {
             if (declared.containsKey(service.id())) {
                 problems.add(
-                        ("Service %s is declared in the manifests, but a global service needs that"
-                                        + " name; rename the declared Service")
-                                .formatted(service.id()));
+                        Problem.error(
+                                "Service %s is declared in the manifests, but a global service needs that name"
+                                        .formatted(service.id()),
+                                "rename the declared Service"));
             } else {
                 allocated.put(service.id(), service.spec(addresses(service, cidrs, used)));
             }
@@ -110,7 +112,7 @@ public final class DerivedServiceAllocator {
     }
 
     /** Returns the problems of the last call to {@link #addTo}. */
-    public SortedSet<String> problems() {
+    public SortedSet<Problem> problems() {
         return new TreeSet<>(problems);
     }
 
@@ -141,9 +143,10 @@ public final class DerivedServiceAllocator {
                 addresses.add(address.get());
             } else {
                 problems.add(
-                        ("no %s address is free for the ClusterIP of a global service; add a CIDR to"
-                                        + " the Fabric's serviceCIDRs")
-                                .formatted(family.apiName()));
+                        Problem.error(
+                                "no %s address is free for the ClusterIP of a global service"
+                                        .formatted(family.apiName()),
+                                "add a CIDR to the Fabric's serviceCIDRs"));
             }
         }
         return addresses;

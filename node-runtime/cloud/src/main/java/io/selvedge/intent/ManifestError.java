@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
+import io.selvedge.model.Problem;
 import java.util.Comparator;
 
 /**
@@ -67,8 +68,15 @@ public record ManifestError(
 
     @Override
     public String toString() {
+        return toProblem().toString();
+    }
+
+    /** Returns this error as a problem whose subject is the file. Warnings count as errors too. */
+    public Problem toProblem() {
         String where = field.isEmpty() ? "" : field + ": ";
         String at = line == 0 ? file : file + ":" + line + ":" + column;
-        return at + ": " + where + problem + "; " + fix;
+        return Problem.error(at + ": " + where + problem, fix)
+                .withCode("manifest")
+                .withSubject(file);
     }
 }

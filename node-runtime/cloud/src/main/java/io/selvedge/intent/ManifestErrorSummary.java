@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
+import io.selvedge.model.Problem;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,7 +24,7 @@ public final class ManifestErrorSummary {
      * Returns one line for each error. An error that many objects have in common takes only one
      * line, so that it cannot displace other errors.
      */
-    public static SortedSet<String> of(List<ManifestError> errors) {
+    public static SortedSet<Problem> of(List<ManifestError> errors) {
         var groups = new LinkedHashMap<List<String>, List<ManifestError>>();
         for (var error : errors) {
             var field = error.field().replaceAll("\\[\\d+]", "");
@@ -31,10 +32,10 @@ public final class ManifestErrorSummary {
                             List.of(field, error.problem(), error.fix()), _ -> new ArrayList<>())
                     .add(error);
         }
-        var lines = new ArrayList<String>();
+        var lines = new ArrayList<Problem>();
         for (var group : groups.values()) {
             if (group.size() <= MAX_REPETITIONS) {
-                group.forEach(error -> lines.add(error.toString()));
+                group.forEach(error -> lines.add(error.toProblem()));
             } else {
                 lines.add(summarize(group));
             }
@@ -42,20 +43,24 @@ public final class ManifestErrorSummary {
         var summary = new TreeSet<>(lines.subList(0, Math.min(lines.size(), MAX_LINES)));
         if (lines.size() > MAX_LINES) {
             summary.add(
-                    "%d more manifest errors are not shown; fix the listed errors to see them"
-                            .formatted(lines.size() - MAX_LINES));
+                    Problem.error(
+                            "%d more manifest errors are not shown"
+                                    .formatted(lines.size() - MAX_LINES),
+                            "fix the listed errors to see them"));
         }
         return summary;
     }
 
-    private static String summarize(List<ManifestError> group) {
+    private static Problem summarize(List<ManifestError> group) {
         var examples =
                 group.stream()
                         .skip(1)
                         .limit(MAX_REPETITIONS)
                         .map(each -> new SourceLocation(each.file(), each.line(), 0, "").brief())
                         .collect(Collectors.joining(", "));
-        return "%s (and %d more, such as %s)"
-                .formatted(group.getFirst(), group.size() - 1, examples);
+        var first = group.getFirst().toProblem();
+        return first.withMessage(
+                "%s (and %d more, such as %s)"
+                        .formatted(first.message(), group.size() - 1, examples));
     }
 }

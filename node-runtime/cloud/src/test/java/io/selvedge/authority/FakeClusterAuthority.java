@@ -165,16 +165,15 @@ final class FakeClusterAuthority {
                     controller.plan(
                             keys.withoutRevoked(loaded.intent()),
                             cluster -> snapshot.lacks("Cluster", cluster),
-                            problems::add);
+                            problem -> problems.add(problem.toString()));
             loaded.errors().forEach(error -> problems.add(error.toString()));
             plan.problems().forEach(problem -> problems.add(problem.at(loaded.good()).toString()));
-            problems.addAll(
-                    reconciler.reconcile(
+
+            reconciler
+                    .reconcile(
                             new IntentReconciler.DesiredState(
-                                    plan.intent(),
-                                    keys.byNode(),
-                                    keys.revoked(),
-                                    new TreeSet<>())));
+                                    plan.intent(), keys.byNode(), keys.revoked(), new TreeSet<>()))
+                    .forEach(problem -> problems.add(problem.toString()));
             receive(reconciler.published());
         } while (controller.isOutdated());
     }

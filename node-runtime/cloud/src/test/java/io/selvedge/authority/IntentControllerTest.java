@@ -29,6 +29,7 @@ import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.policy.PolicyPacker;
@@ -204,7 +205,7 @@ class IntentControllerTest {
         Files.writeString(fabric, Files.readString(fabric).replace(good, bad));
         var registrations = new RegistrationStore(directories.registrations());
         registrations.put("edge1", registrations.of("edge1").withKeysRevoked());
-        var problems = new AtomicReference<List<String>>(List.of());
+        var problems = new AtomicReference<List<Problem>>(List.of());
 
         withController(
                 directories,
@@ -216,7 +217,7 @@ class IntentControllerTest {
                                     newRecords(reconciler, Set.of()).stream()
                                             .anyMatch(IntentControllerTest::isRevocation));
                     assertThat(problems.get())
-                            .anyMatch(problem -> problem.startsWith("fabric.yaml:"));
+                            .anyMatch(problem -> problem.subject().equals("fabric.yaml"));
                 });
     }
 
@@ -229,7 +230,7 @@ class IntentControllerTest {
                 communities,
                 text.replace("[beijing.edge3", "[edge3, beijing.edge3")
                         .replace(", beijing.edge4]\n---", "]\n---"));
-        var problems = new AtomicReference<List<String>>(List.of());
+        var problems = new AtomicReference<List<Problem>>(List.of());
         withController(
                 directories,
                 enrolled,
@@ -289,7 +290,8 @@ class IntentControllerTest {
                     await().atMost(Duration.ofSeconds(20))
                             .until(() -> policyIds(reconciler).contains("shop/a"));
                     assertThat(policyIds(reconciler)).contains("shop/lost");
-                    assertThat(status.get().problems()).anyMatch(each -> each.contains("damaged"));
+                    assertThat(status.get().problems())
+                            .anyMatch(each -> each.message().contains("damaged"));
 
                     Files.delete(Path.of(stored + ".damaged"));
                     Files.writeString(directories.intent().resolve("b.yaml"), policy("b"));

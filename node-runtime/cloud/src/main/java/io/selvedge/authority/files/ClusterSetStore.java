@@ -13,6 +13,7 @@ import io.selvedge.intent.directory.DirectoryWatcher;
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.MalformedRecord;
@@ -63,7 +64,7 @@ public record ClusterSetStore(Path directory) {
     }
 
     /** The valid content of the store, and a message for each invalid file. */
-    public record Snapshot(ClusterSetState state, List<String> problems) {
+    public record Snapshot(ClusterSetState state, List<Problem> problems) {
         public Snapshot {
             problems = List.copyOf(problems);
         }
@@ -74,7 +75,7 @@ public record ClusterSetStore(Path directory) {
         var members = new TreeMap<String, JoinedMember>();
         var joined = ClusterSetState.EMPTY;
         var hosted = new TreeSet<Cidr>();
-        var problems = new ArrayList<String>();
+        var problems = new ArrayList<Problem>();
         for (var file : files().entrySet()) {
             try {
                 var name = FILE_NAME.matcher(file.getKey());
@@ -89,8 +90,12 @@ public record ClusterSetStore(Path directory) {
                 }
             } catch (MalformedRecord | IllegalArgumentException invalid) {
                 problems.add(
-                        "%s is invalid: %s; remove the file, and join the cluster again if it is then missing"
-                                .formatted(directory.resolve(file.getKey()), invalid.getMessage()));
+                        Problem.error(
+                                "%s is invalid: %s"
+                                        .formatted(
+                                                directory.resolve(file.getKey()),
+                                                invalid.getMessage()),
+                                "remove the file, and join the cluster again if it is then missing"));
             }
         }
         return new Snapshot(

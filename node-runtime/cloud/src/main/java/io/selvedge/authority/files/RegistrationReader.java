@@ -6,6 +6,7 @@ import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PersistentSortedSet;
+import io.selvedge.model.Problem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,7 +23,7 @@ final class RegistrationReader {
     private DirectorySnapshot.Complete files = DirectorySnapshot.Complete.EMPTY;
     private PersistentSortedMap<String, NodeKeys> byNode = PersistentSortedMap.empty();
     private PersistentSortedSet<String> revoked = PersistentSortedSet.empty();
-    private PersistentSortedMap<String, String> problemsByFile = PersistentSortedMap.empty();
+    private PersistentSortedMap<String, Problem> problemsByFile = PersistentSortedMap.empty();
 
     RegistrationReader(Path directory) {
         this.directory = directory;
@@ -32,7 +33,7 @@ final class RegistrationReader {
         return switch (DirectorySnapshot.of(directory, RegistrationStore::isRegistration)) {
             case DirectorySnapshot.Unreadable(var reason) ->
                     new RegistrationStore.Snapshot(
-                            new TreeMap<>(), new TreeSet<>(), List.of(reason));
+                            new TreeMap<>(), new TreeSet<>(), List.of(Problem.error(reason)));
             case DirectorySnapshot.Complete whole -> read(whole);
         };
     }
@@ -43,15 +44,17 @@ final class RegistrationReader {
         var nextProblems = problemsByFile;
         for (var file : whole.changedFiles(files)) {
             var registration = RegisteredNode.NONE;
-            String problem = null;
+            Problem problem = null;
             try {
                 if (whole.files().containsKey(file)) {
                     registration = RegisteredNode.parse(whole.text(file));
                 }
             } catch (IOException | IllegalArgumentException invalid) {
                 problem =
-                        "registration %s is invalid: %s; register the node again"
-                                .formatted(file, invalid.getMessage());
+                        Problem.error(
+                                "registration %s is invalid: %s"
+                                        .formatted(file, invalid.getMessage()),
+                                "register the node again");
             }
             var node = file.substring(0, file.length() - RegistrationStore.SUFFIX.length());
             nextKeys = nextKeys.with(node, registration.validKeys());
@@ -62,11 +65,12 @@ final class RegistrationReader {
         byNode = nextKeys;
         revoked = nextRevoked;
         problemsByFile = nextProblems;
-        var problems = new ArrayList<String>();
+        var problems = new ArrayList<Problem>();
         for (var file : whole.tooLong()) {
             problems.add(
-                    "registration %s is too large to be a key file; register the node again"
-                            .formatted(file));
+                    Problem.error(
+                            "registration %s is too large to be a key file".formatted(file),
+                            "register the node again"));
         }
         problems.addAll(problemsByFile.values());
         return new RegistrationStore.Snapshot(byNode, revoked, problems);

@@ -11,6 +11,7 @@ import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PersistentSortedSet;
+import io.selvedge.model.Problem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ public record RegistrationStore(Path directory) {
      * @param revoked the nodes that have revoked keys and no valid keys
      */
     public record Snapshot(
-            SortedMap<String, NodeKeys> byNode, SortedSet<String> revoked, List<String> problems) {
+            SortedMap<String, NodeKeys> byNode, SortedSet<String> revoked, List<Problem> problems) {
         public Snapshot {
             byNode = PersistentSortedMap.copyOf(byNode);
             revoked = PersistentSortedSet.copyOf(revoked);

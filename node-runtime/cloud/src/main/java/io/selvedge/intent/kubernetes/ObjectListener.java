@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.model.Intent;
+import io.selvedge.model.Problem;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -50,7 +51,7 @@ public interface ObjectListener {
      *
      * @param joined the names of the nodes that have keys
      */
-    default Map<String, String> nodeProblems(Intent intent, Set<String> joined) {
+    default Map<String, Problem> nodeProblems(Intent intent, Set<String> joined) {
         return Map.of();
     }
 
@@ -80,8 +81,8 @@ public interface ObjectListener {
             }
 
             @Override
-            public Map<String, String> nodeProblems(Intent intent, Set<String> joined) {
-                var problems = new TreeMap<String, String>();
+            public Map<String, Problem> nodeProblems(Intent intent, Set<String> joined) {
+                var problems = new TreeMap<String, Problem>();
                 both.forEach(each -> problems.putAll(each.nodeProblems(intent, joined)));
                 return problems;
             }

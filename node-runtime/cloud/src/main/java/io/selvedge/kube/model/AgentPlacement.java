@@ -6,7 +6,9 @@ import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.Intent;
+import io.selvedge.model.Problem;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The kind of agent pod that a Node's labels and kubelet call for. */
 public enum AgentPlacement {
@@ -38,40 +40,43 @@ public enum AgentPlacement {
 
     /** Returns whether {@link #problem} can return a message for any node with this placement. */
     public boolean mayHaveProblem(Intent.FabricIntent fabric, OperatorInputs.Workloads workloads) {
-        return !problem("", fabric, workloads, false).isEmpty();
+        return problem("", fabric, workloads, false) != null;
     }
 
     /**
-     * Returns a message with the fix if the node gets no agent pod or an unsuitable pod, and an
-     * empty string otherwise.
+     * Returns the problem if the node gets no agent pod or an unsuitable pod, and null otherwise.
      *
      * @param joined whether the node has keys; such a node may run its agent without a pod
      */
-    public String problem(
+    public @Nullable Problem problem(
             String node,
             Intent.FabricIntent fabric,
             OperatorInputs.Workloads workloads,
             boolean joined) {
         if (this == KUBEEDGE && !workloads.usesBarePods()) {
-            return ("node %s runs KubeEdge and cannot boot offline, because its agent pod belongs"
-                            + " to a DaemonSet and mounts a token; set the Helm value"
-                            + " agent.placement=Pods (spec.workloads.edges in the Fabric)")
-                    .formatted(node);
+            return Problem.error(
+                    "node %s runs KubeEdge and cannot boot offline, because its agent pod belongs to a DaemonSet and mounts a token"
+                            .formatted(node),
+                    "set the Helm value agent.placement=Pods (spec.workloads.edges in the Fabric)");
         }
         if (joined || this == KUBEEDGE || this == STANDARD) {
-            return "";
+            return null;
         }
         if (OperatorInputs.cniOf(fabric) == Cni.SELVEDGE) {
-            return ("node %s gets no agent pod, so its pods cannot reach edges; label it %s= to"
-                            + " let Selvedge attach its pods, or, if it runs Flannel or Calico,"
-                            + " set the Helm value cluster.cniType and label it %s=")
-                    .formatted(node, NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT);
+            return Problem.error(
+                    "node %s gets no agent pod, so its pods cannot reach edges".formatted(node),
+                    "label it %s= to let Selvedge attach its pods, or, if it runs Flannel or Calico, set the Helm value cluster.cniType and label it %s="
+                            .formatted(NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT));
         }
         return this == CLOUD_AGENT
-                ? ""
-                : ("node %s has no role label and gets no agent pod, so its pods cannot reach"
-                                + " edges; run 'kubectl label node %1$s %s=', or use the label %s="
-                                + " if it is an edge")
-                        .formatted(node, NodeManifestParser.CLOUD_AGENT, NodeManifestParser.EDGE);
+                ? null
+                : Problem.error(
+                        "node %s has no role label and gets no agent pod, so its pods cannot reach edges"
+                                .formatted(node),
+                        "run 'kubectl label node %s %s=', or use the label %s= if it is an edge"
+                                .formatted(
+                                        node,
+                                        NodeManifestParser.CLOUD_AGENT,
+                                        NodeManifestParser.EDGE));
     }
 }

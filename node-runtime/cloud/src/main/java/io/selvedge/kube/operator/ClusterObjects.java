@@ -17,6 +17,7 @@ import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Role;
 import java.util.HashSet;
 import java.util.List;
@@ -135,8 +136,8 @@ public final class ClusterObjects implements ObjectListener {
     }
 
     @Override
-    public Map<String, String> nodeProblems(Intent intent, Set<String> joined) {
-        var problems = new TreeMap<String, String>();
+    public Map<String, Problem> nodeProblems(Intent intent, Set<String> joined) {
+        var problems = new TreeMap<String, Problem>();
         var fabric = fabrics.get(intent.fabric().cluster());
         var workloads = fabric == null ? null : fabric.workloads();
         if (workloads != null) {
@@ -146,8 +147,8 @@ public final class ClusterObjects implements ObjectListener {
                         var problem =
                                 placement.problem(
                                         name, intent.fabric(), workloads, joined.contains(name));
-                        if (!problem.isEmpty() && intent.nodes().containsKey(name)) {
-                            problems.put(name, problem);
+                        if (problem != null && intent.nodes().containsKey(name)) {
+                            problems.put(name, problem.aboutNode(name));
                         }
                     }
                 }
@@ -206,7 +207,7 @@ public final class ClusterObjects implements ObjectListener {
                                 seen.kubeletReachable(),
                                 seen.arguments(),
                                 allocatedCidrs,
-                                problems.getOrDefault(name, ""),
+                                Objects.toString(problems.get(name), ""),
                                 metrics.equals(seen.metricsAddress()) ? null : metrics));
             }
         });

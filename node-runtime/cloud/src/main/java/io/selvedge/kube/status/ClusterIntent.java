@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
+import io.selvedge.actors.authority.IntentRouter;
+import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObject.OfCommunity;
 import io.selvedge.intent.DeclaredObjects;
@@ -13,6 +15,7 @@ import io.selvedge.intent.ManifestError;
 import io.selvedge.model.Intent;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PolicyIntent;
+import io.selvedge.model.Problem;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -20,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -40,18 +42,6 @@ record ClusterIntent(
         List<ManifestError> errors,
         Map<String, AcceptanceOutcome> outcomes,
         @Nullable Intent intent) {
-    private static final Pattern OBJECT_REFERENCE =
-            Pattern.compile("\\b(?<!record )(node|Community|Service(?= \\S+/)) ([\\w./-]*\\w)");
-
-    /** The text that identifies the authority's message about a single member of a Community. */
-    private static final String IGNORED_MEMBER = " lists member ";
-
-    /**
-     * The text that identifies the authority's message about a node that has not joined yet. Such
-     * messages are left out of the Accepted condition, because the Node is valid and its Ready
-     * condition already reports the problem.
-     */
-    private static final String NOT_JOINED = "has no registered keys yet";
 
     ClusterIntent {
         declarations = List.copyOf(declarations);
@@ -133,18 +123,16 @@ record ClusterIntent(
                 .unconfirmed().stream().map(Rejection::key).collect(Collectors.toSet());
     }
 
-    /**
-     * Returns a copy that includes the rejection messages of the authority's entities. Each message
-     * is attributed to the first node, Community or Service that it mentions.
-     */
-    ClusterIntent withRejections(Collection<String> messages) {
+    /** Returns a copy that includes the problems that the authority's entities report. */
+    ClusterIntent withRejections(Collection<Problem> problems) {
         var all = new ArrayList<>(errors);
         var allOutcomes = new HashMap<>(outcomes);
-        for (var message : messages) {
-            if (!message.contains(NOT_JOINED)) {
-                var error = error(message);
+        for (var problem : problems) {
+            // A Node that has not joined is valid, and its Ready condition reports the problem.
+            if (!problem.code().equals(NodeEntity.NOT_JOINED)) {
+                var error = error(problem);
                 all.add(error);
-                if (!message.contains(IGNORED_MEMBER)) {
+                if (!problem.code().equals(IntentRouter.IGNORED_MEMBER)) {
                     allOutcomes.put(error.file(), AcceptanceOutcome.NOT_APPLIED);
                 }
             }
@@ -155,44 +143,21 @@ record ClusterIntent(
     /**
      * Returns a copy that includes a warning for each of the given nodes. A warning does not change
      * which version of the Node is in effect.
-     *
-     * @param messages the problem and its fix, by node name
      */
-    ClusterIntent withNodeWarnings(Map<String, String> messages) {
+    ClusterIntent withNodeWarnings(Collection<Problem> problems) {
         var all = new ArrayList<>(errors);
-        messages.forEach((node, message) ->
-                all.add(
-                        error(IntentKind.NODE.plural() + "/" + node, message)
-                                .as(ManifestError.Category.WARNING)));
+        problems.forEach(each -> all.add(error(each).as(ManifestError.Category.WARNING)));
         return new ClusterIntent(declarations, rejections, all, outcomes, intent);
     }
 
-    private static ManifestError error(String message) {
-        var reference = OBJECT_REFERENCE.matcher(message);
-        var location =
-                !reference.find()
-                        ? "the authority"
-                        : kind(reference.group(1)).plural() + "/" + reference.group(2);
-        return error(location, message);
-    }
-
-    private static ManifestError error(String location, String message) {
-        var parts = message.split("; ", 2);
+    private static ManifestError error(Problem problem) {
         return new ManifestError(
-                location,
+                problem.subject().isEmpty() ? "the authority" : problem.subject(),
                 0,
                 0,
                 "",
-                parts[0],
-                parts.length > 1 ? parts[1] : "run 'selvedge status' for details");
-    }
-
-    private static IntentKind kind(String word) {
-        return switch (word) {
-            case "node" -> IntentKind.NODE;
-            case "Community" -> IntentKind.COMMUNITY;
-            default -> IntentKind.SERVICE;
-        };
+                problem.message(),
+                problem.fix().isEmpty() ? "run 'selvedge status' for details" : problem.fix());
     }
 
     /**

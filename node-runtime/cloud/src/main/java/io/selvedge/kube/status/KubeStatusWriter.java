@@ -10,6 +10,7 @@ import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.model.Backoff;
+import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -76,8 +77,8 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
     private final Thread thread;
     private volatile @Nullable ClusterIntent currentIntent;
     private volatile @Nullable String lastError;
-    private volatile List<String> rejections = List.of();
-    private volatile Map<String, String> nodeWarnings = Map.of();
+    private volatile List<Problem> rejections = List.of();
+    private volatile List<Problem> nodeWarnings = List.of();
     private volatile @Nullable ClusterSetStatus clusterSet;
     private volatile boolean leader;
     private long polledHealthVersion;
@@ -181,8 +182,8 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
      * Updates the messages that describe which parts of the intent the authority's entities have
      * rejected.
      */
-    public void updateRejections(Collection<String> messages) {
-        var now = List.copyOf(messages);
+    public void updateRejections(Collection<Problem> problems) {
+        var now = List.copyOf(problems);
         if (!now.equals(rejections)) {
             rejections = now;
             updates.release();
@@ -197,10 +198,11 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
         }
     }
 
-    /** Updates the problems of Nodes that are in effect nevertheless, by node name. */
-    public void updateNodeWarnings(Map<String, String> messages) {
-        if (!messages.equals(nodeWarnings)) {
-            nodeWarnings = Map.copyOf(messages);
+    /** Updates the problems of Nodes that are in effect nevertheless. */
+    public void updateNodeWarnings(Collection<Problem> problems) {
+        var now = List.copyOf(problems);
+        if (!now.equals(nodeWarnings)) {
+            nodeWarnings = now;
             updates.release();
         }
     }

@@ -332,8 +332,11 @@ class EffectiveIntentBuilderTest {
 
         assertThat(ManifestErrorSummary.of(reload().errors()))
                 .satisfiesExactly(
-                        line -> assertThat(line).contains("is not enforced", "and 299 more"),
-                        line -> assertThat(line).startsWith("node1.yaml"));
+                        line ->
+                                assertThat(line)
+                                        .asString()
+                                        .contains("is not enforced", "and 299 more"),
+                        line -> assertThat(line).asString().startsWith("node1.yaml"));
     }
 
     @Test

@@ -182,7 +182,8 @@ class RangeCheckTest {
                                         Objects.requireNonNull(loaded).intent(),
                                         keys,
                                         new TreeSet<>())))
-                .anyMatch(problem -> problem.startsWith("node node0 cannot get a new grant"));
+                .anyMatch(problem ->
+                        problem.toString().startsWith("node node0 cannot get a new grant"));
         assertThat(
                         new OfflineAuthorityRunner.Result.Enrolled(
                                         reconciler.published(), List.of())

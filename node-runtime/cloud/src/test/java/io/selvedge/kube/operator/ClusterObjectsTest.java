@@ -94,15 +94,18 @@ class ClusterObjectsTest {
                         CloudNetwork.NONE,
                         ConnectorPorts.DEFAULT,
                         FabricDns.DEFAULT);
-        return objects.nodeProblems(
-                new Intent(
-                        fabric,
-                        nodes,
-                        new TreeMap<>(),
-                        new TreeMap<>(),
-                        ClusterSetIntent.NONE,
-                        PolicyIntent.EMPTY),
-                noneJoined);
+        var texts = new TreeMap<String, String>();
+        objects.nodeProblems(
+                        new Intent(
+                                fabric,
+                                nodes,
+                                new TreeMap<>(),
+                                new TreeMap<>(),
+                                ClusterSetIntent.NONE,
+                                PolicyIntent.EMPTY),
+                        noneJoined)
+                .forEach((node, problem) -> texts.put(node, problem.toString()));
+        return texts;
     }
 
     private void setEdgeWorkloads(String edges) {

@@ -12,6 +12,7 @@ import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.kube.model.AgentAnnotationTranslator;
 import io.selvedge.kube.status.StatusCondition.Status;
+import io.selvedge.model.Problem;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -106,7 +107,12 @@ class AcceptedConditionsTest {
 
     @Test
     void nodeWithAgentPodWarningRemainsInEffect() {
-        var desired = fabric.desired().withNodeWarnings(Map.of("node1", "has no pod; label it"));
+        var desired =
+                fabric.desired()
+                        .withNodeWarnings(
+                                List.of(
+                                        Problem.error("has no pod", "label it")
+                                                .aboutNode("node1")));
 
         assertThat(new AcceptedConditions(desired).of(fabric.object("nodes/node1", null), Set.of()))
                 .isEqualTo(
@@ -123,9 +129,10 @@ class AcceptedConditionsTest {
                 fabric.desired()
                         .withRejections(
                                 List.of(
-                                        failure,
-                                        "Community line-1 was not updated: " + failure,
-                                        "no addresses are left for node node1; add a pool"));
+                                        Problem.error(failure),
+                                        Problem.error(failure).withSubject(LINE),
+                                        Problem.error("no addresses are left", "add a pool")
+                                                .aboutNode("node1")));
 
         assertThat(desired.errors())
                 .extracting(ManifestError::file)

@@ -5,6 +5,7 @@ package io.selvedge.kube.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.kube.status.ObservedKubeObject.StoredCondition;
+import io.selvedge.model.Problem;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -131,7 +132,9 @@ class StatusDebouncerTest {
                     new StatusCalculator(
                             fabric.desired()
                                     .withRejections(
-                                            List.of("Community line-1 is wrong; confirm " + i)),
+                                            List.of(
+                                                    Problem.error("it is wrong", "confirm " + i)
+                                                            .withSubject(LINE))),
                             Set.of(LINE),
                             null);
             var changes = debouncer.dueChanges(List.of(line), rejecting::of, now, now).changes();
