@@ -52,7 +52,9 @@ public record ConnectivityExplanation(String from, String to, List<CheckResult> 
         /** The kernel routes the packets towards the other node. */
         ROUTE,
         /** Probes that take the same path as pod traffic are answered. */
-        PROBES
+        PROBES,
+        /** The network policies allow the connection. */
+        POLICY
     }
 
     /** The outcome of one connectivity check. {@code OK} means that the check passed. */

@@ -7,18 +7,16 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.replication.trust.ClusterSetView;
 import io.selvedge.replication.trust.TrustedCluster;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * A pod CIDR that has other addresses in another cluster, as the diagnostic commands show it.
  *
- * @param cluster the cluster whose pods have the addresses {@code real}
+ * @param cluster the cluster whose pods have the addresses {@code podCIDR}
  * @param from the cluster that reaches these pods at the addresses {@code reachedAt}
  */
-public record TranslatedPrefix(String cluster, Cidr real, String from, Cidr reachedAt) {
+public record TranslatedPrefix(String cluster, Cidr podCIDR, String from, Cidr reachedAt) {
 
     /**
      * Returns the translated pod CIDRs of another cluster, followed by those of this cluster in the
@@ -40,7 +38,7 @@ public record TranslatedPrefix(String cluster, Cidr real, String from, Cidr reac
                                 local(cluster, exposed),
                                 from.name(),
                                 local(from, exposed)))
-                .filter(each -> !each.real.equals(each.reachedAt));
+                .filter(each -> !each.podCIDR.equals(each.reachedAt));
     }
 
     private static Cidr local(TrustedCluster in, Cidr exposed) {
@@ -57,22 +55,8 @@ public record TranslatedPrefix(String cluster, Cidr real, String from, Cidr reac
         return prefixes.stream().map(TranslatedPrefix::toString).collect(Collectors.joining("; "));
     }
 
-    /** Returns the fields of this prefix in JSON documents. */
-    public Map<String, String> fields() {
-        return new TreeMap<>(
-                Map.of(
-                        "cluster",
-                        cluster,
-                        "podCIDR",
-                        real.toString(),
-                        "from",
-                        from,
-                        "reachedAt",
-                        reachedAt.toString()));
-    }
-
     @Override
     public String toString() {
-        return "%s reaches %s of %s at %s".formatted(from, real, cluster, reachedAt);
+        return "%s reaches %s of %s at %s".formatted(from, podCIDR, cluster, reachedAt);
     }
 }

@@ -241,7 +241,7 @@ table ip proxy {
         fabric.awaitAkkaCluster();
         await().atMost(TIMEOUT)
                 .untilAsserted(() ->
-                        assertThat(fabric.query("cloud1", "explain edge1 cloud2"))
+                        assertThat(fabric.query("cloud1", "GET /v1/explain?from=edge1&to=cloud2"))
                                 .contains("edge1 does not allow traffic with pods in the cloud"));
         lab.applyManifests(nodes);
         LabUnderTest.awaitAnswered(pings, TIMEOUT);

@@ -358,7 +358,7 @@ class FabricGuaranteesIT extends SharedDemoLab {
         var command = new String[] {"lab", "status", "--lab", fabric.lab().name(), "-o", "json"};
         var statusCommand = ForkedSelvedge.start(directory.resolve("status"), command);
         assertThat(statusCommand.process().waitFor(30, TimeUnit.SECONDS)).isTrue();
-        assertThat(JsonSchemas.violations("status.schema.json", statusCommand.readOutput()))
+        assertThat(JsonSchemas.violations("lab-status.schema.json", statusCommand.readOutput()))
                 .isEmpty();
     }
 

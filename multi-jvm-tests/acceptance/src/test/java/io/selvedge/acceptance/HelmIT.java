@@ -339,7 +339,8 @@ class HelmIT {
                                                                         .resolve(
                                                                                 "nodes/edge1/data/node.sock"),
                                                                 TIMEOUT)
-                                                        .request("service lab edge1"),
+                                                        .request(
+                                                                "GET /v1/service?name=lab&from=edge1"),
                                                 StandardCharsets.UTF_8))
                                 .contains('"' + lab().podAddress("edge1-a") + ":8080")
                                 .doesNotContain("10.244.1.9");

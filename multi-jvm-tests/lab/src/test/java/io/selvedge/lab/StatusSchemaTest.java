@@ -54,7 +54,7 @@ class StatusSchemaTest {
                                         NetworkPartition.of("edge1", "edge4"))),
                         new TreeMap<>(Map.of("plant-a", LinkProfile.parse("4g loss=10%"))),
                         0);
-        assertThat(JsonSchemas.violations("status.schema.json", Json.pretty(status.document())))
+        assertThat(JsonSchemas.violations("lab-status.schema.json", Json.pretty(status.document())))
                 .isEmpty();
         assertThat(status.table())
                 .contains("shaped links: plant-a 4g loss=10%")

@@ -9,22 +9,19 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
+import io.selvedge.node.diagnostics.RequestUri;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.socket.LineClient;
 import java.io.IOException;
 import java.net.URI;
-import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SequencedMap;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -62,38 +59,18 @@ final class AuthorityClient implements FabricQueryClient {
     }
 
     @Override
-    public Map<?, ?> query(String question, SequencedMap<String, String> parameters)
-            throws IOException {
-        return api == null && enrollmentDir == null
-                ? NodeSocketClient.query(
-                        Set.of("service", "resolve").contains(question)
-                                ? socket(parameters.get("from"))
-                                : socket(null),
-                        question,
-                        parameters)
-                : get("/v1/" + question, parameters);
-    }
-
-    /**
-     * Sends a GET request to the authority and returns the response body.
-     *
-     * @throws CommandException if no target is configured or the request is rejected
-     */
-    Map<?, ?> get(String path, Map<String, String> parameters) throws IOException {
-        var query =
-                parameters.entrySet().stream()
-                        .map(each -> each.getKey() + "=" + encode(each.getValue()))
-                        .collect(Collectors.joining("&"));
-        var target = query.isEmpty() ? path : path + "?" + query;
+    public Map<?, ?> get(RequestUri uri) throws IOException {
         if (api != null && enrollmentDir != null) {
-            return overHttps(api, enrollmentDir, target);
+            return overHttps(api, enrollmentDir, uri.toString());
         }
         if (api != null || enrollmentDir != null) {
             throw new CommandException(
                     ExitCode.USAGE,
                     "--api and --enrollment must be used together; add the missing option");
         }
-        return NodeSocketClient.line(socket(null), "GET " + target);
+        boolean concernsOneNode = Set.of("/v1/service", "/v1/resolve").contains(uri.path());
+        return NodeSocketClient.line(
+                socket(concernsOneNode ? uri.text("from") : null), "GET " + uri);
     }
 
     /**
@@ -134,9 +111,5 @@ final class AuthorityClient implements FabricQueryClient {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", interrupted);
         }
-    }
-
-    private static String encode(String text) {
-        return URLEncoder.encode(text, StandardCharsets.UTF_8);
     }
 }

@@ -8,7 +8,7 @@ import io.selvedge.cli.kube.ProgressPoller;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.cli.support.Terminal;
 import io.selvedge.enrollment.ClusterInventoryEntry;
 import io.selvedge.enrollment.ClusterInvitations;
 import io.selvedge.enrollment.InvitationIssuer;
@@ -115,7 +115,7 @@ final class ClusterInviteCommand extends ClusterChangingSubcommand {
                 spec.commandLine().getOut(),
                 () ->
                         "the token for cluster %s is valid until %s; run this on its cloud node:%n%n  selvedge cluster join %s%n"
-                                .formatted(name, JsonFieldReader.time(until), token.text()),
+                                .formatted(name, Terminal.time(until), token.text()),
                 () ->
                         new TreeMap<>(
                                 Map.of(

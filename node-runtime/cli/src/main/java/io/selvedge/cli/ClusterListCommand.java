@@ -4,7 +4,7 @@ package io.selvedge.cli;
 
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WatchOption;
 import io.selvedge.enrollment.ClusterInventoryEntry;
@@ -14,11 +14,10 @@ import io.selvedge.explain.TranslatedPrefix;
 import io.selvedge.model.Cidr;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.time.Instant;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +31,30 @@ import picocli.CommandLine.Mixin;
                 "List this cluster and the other known clusters with their membership and connection.",
         footer = {"  selvedge cluster list", "  selvedge cluster list -o json"})
 final class ClusterListCommand extends ClusterSubcommand {
+    /** The output of {@code selvedge cluster list}. */
+    record Output(List<ListedCluster> clusters) {}
+
+    /**
+     * A cluster that this cluster knows.
+     *
+     * @param role {@code host}, {@code member} or empty
+     * @param connection {@code local}, {@code direct}, {@code relayed}, {@code down} or empty
+     * @param podCIDRs the addresses at which this cluster reaches the cluster's pods
+     * @param problem empty if there is none
+     */
+    record ListedCluster(
+            String name,
+            String role,
+            Stage state,
+            String connection,
+            List<Cidr> podCIDRs,
+            List<TranslatedPrefix> translations,
+            String zone,
+            String region,
+            List<String> communities,
+            @Nullable Instant tokenExpiresAt,
+            String problem) {}
+
     @Mixin private WatchOption watch = new WatchOption();
 
     @Override
@@ -43,10 +66,7 @@ final class ClusterListCommand extends ClusterSubcommand {
         output.print(
                 out,
                 () -> text(clusters),
-                () ->
-                        Map.of(
-                                "clusters",
-                                clusters.stream().map(ClusterListCommand::fields).toList()));
+                () -> new Output(clusters.stream().map(ClusterListCommand::listed).toList()));
         return ExitCode.DONE;
     }
 
@@ -79,7 +99,7 @@ final class ClusterListCommand extends ClusterSubcommand {
             if (expiry != null) {
                 notes.append(
                         "%s: the token is valid until %s%n"
-                                .formatted(each.name(), JsonFieldReader.time(expiry)));
+                                .formatted(each.name(), Terminal.time(expiry)));
             }
         }
         return table + (notes.isEmpty() ? "" : "\n" + notes);
@@ -100,22 +120,18 @@ final class ClusterListCommand extends ClusterSubcommand {
                 : route == null ? "" : route.name().toLowerCase(Locale.ROOT);
     }
 
-    private static Map<String, @Nullable Object> fields(ClusterInventoryEntry cluster) {
-        var expiry = cluster.tokenExpiresAt();
-        var fields = new LinkedHashMap<String, @Nullable Object>();
-        fields.put("name", cluster.name());
-        fields.put("role", role(cluster));
-        fields.put("state", cluster.stage().toString());
-        fields.put("connection", connection(cluster));
-        fields.put("podCIDRs", cluster.podCidrs().stream().map(Cidr::toString).toList());
-        fields.put(
-                "translations",
-                cluster.translations().stream().map(TranslatedPrefix::fields).toList());
-        fields.put("zone", cluster.zone());
-        fields.put("region", cluster.region());
-        fields.put("communities", List.copyOf(cluster.communities()));
-        fields.put("tokenExpiresAt", expiry == null ? null : expiry.toString());
-        fields.put("problem", cluster.problem());
-        return fields;
+    private static ListedCluster listed(ClusterInventoryEntry cluster) {
+        return new ListedCluster(
+                cluster.name(),
+                role(cluster),
+                cluster.stage(),
+                connection(cluster),
+                List.copyOf(cluster.podCidrs()),
+                cluster.translations(),
+                cluster.zone(),
+                cluster.region(),
+                List.copyOf(cluster.communities()),
+                cluster.tokenExpiresAt(),
+                cluster.problem());
     }
 }

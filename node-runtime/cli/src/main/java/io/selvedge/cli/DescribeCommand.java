@@ -2,17 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.api.HistoryReply;
 import io.selvedge.apply.KindNames;
 import io.selvedge.apply.ObjectStatus;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.NamespaceOption;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WaitNotice;
 import io.selvedge.cli.support.YamlText;
+import io.selvedge.json.Json;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -78,7 +79,7 @@ final class DescribeCommand implements Callable<Integer> {
             ListedObject object,
             List<ListedObject> tunnels,
             List<String> problems,
-            List<JsonFieldReader> events) {}
+            List<HistoryReply.Entry> events) {}
 
     @Override
     public Integer call() {
@@ -167,7 +168,9 @@ final class DescribeCommand implements Callable<Integer> {
             }
         }
         if (CHECKED_KINDS.contains(object.kind())) {
-            var checks = lister.queryOrWarn("checks " + StatusCommand.CHECK_DEADLINE_MILLIS);
+            var checks =
+                    lister.queryOrWarn(
+                            "GET /v1/checks?within=" + StatusCommand.CHECK_DEADLINE_MILLIS);
             for (var check : checks.objects("nodes")) {
                 var node = check.text("node");
                 if (isFabric || nodes.contains(node)) {
@@ -197,12 +200,12 @@ final class DescribeCommand implements Callable<Integer> {
         return List.copyOf(problems);
     }
 
-    private static List<JsonFieldReader> events(ObjectLister lister, ListedObject object) {
+    private static List<HistoryReply.Entry> events(ObjectLister lister, ListedObject object) {
         var kind =
                 switch (object.kind()) {
                     case "Node", KindNames.TUNNEL, "Service", "Community" ->
                             object.kind().toLowerCase(Locale.ROOT);
-                    case "Fabric" -> "cluster";
+                    case "Fabric" -> "fabric";
                     case "Cluster" -> "membership";
                     default -> object.kind().endsWith("Policy") ? "policy" : null;
                 };
@@ -210,11 +213,11 @@ final class DescribeCommand implements Callable<Integer> {
             return List.of();
         }
         var name = URLEncoder.encode(object.name().replace(':', '|'), StandardCharsets.UTF_8);
-        var entries =
+        var history =
                 lister.queryOrWarn(
-                                "GET /v1/history?name=%s&kind=%s&notes=false&limit=%d"
-                                        .formatted(name, kind, 4 * MAX_EVENTS))
-                        .objects("entries");
+                        "GET /v1/history?name=%s&kind=%s&notes=false&limit=%d"
+                                .formatted(name, kind, 4 * MAX_EVENTS));
+        var entries = Json.fromTree(history.fields(), HistoryReply.class).entries();
         return latestEvents(entries, kind.equals("node"));
     }
 
@@ -222,15 +225,15 @@ final class DescribeCommand implements Callable<Integer> {
      * Returns the latest events that contain new information. A node is also declared again when
      * only data changes that the message omits, such as its keys.
      */
-    static List<JsonFieldReader> latestEvents(List<JsonFieldReader> entries, boolean isNode) {
-        var events = new ArrayList<JsonFieldReader>();
+    static List<HistoryReply.Entry> latestEvents(List<HistoryReply.Entry> entries, boolean isNode) {
+        var events = new ArrayList<HistoryReply.Entry>();
         var declaration = "";
         for (var entry : entries) {
-            var event = entry.text("event");
+            var event = entry.event();
             boolean repeated =
-                    isNode && event.equals("declared") && entry.text("message").equals(declaration);
+                    isNode && event.equals("declared") && entry.message().equals(declaration);
             if (event.equals("declared") || event.equals("removed")) {
-                declaration = entry.text("message");
+                declaration = entry.message();
             }
             if (!repeated && !HistoryCommand.isInternal(entry)) {
                 events.add(entry);
@@ -287,7 +290,7 @@ final class DescribeCommand implements Callable<Integer> {
                 "tunnels",
                 description.tunnels().stream().map(each -> each.live().fields()).toList());
         fields.put("problems", description.problems());
-        fields.put("events", description.events().stream().map(JsonFieldReader::fields).toList());
+        fields.put("events", description.events());
         return fields;
     }
 }

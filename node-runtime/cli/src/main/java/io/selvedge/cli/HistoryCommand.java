@@ -2,13 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.api.HistoryReply;
+import io.selvedge.api.HistoryReply.Cause;
+import io.selvedge.api.HistoryReply.Entry;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.NamespaceOption;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
+import io.selvedge.json.Json;
+import io.selvedge.node.diagnostics.RequestUri;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -129,8 +133,8 @@ final class HistoryCommand implements Callable<Integer> {
         if (until != null) {
             query.put("until", timeParser.parse(until).toString());
         }
-        var answer = authority.get("/v1/history", query);
-        warnIfExpired(new JsonFieldReader(answer));
+        var answer = request(query);
+        warnIfExpired(answer);
         show(answer, true);
         while (follow) {
             Thread.sleep(POLL_INTERVAL);
@@ -140,91 +144,92 @@ final class HistoryCommand implements Callable<Integer> {
         return ExitCode.DONE.code();
     }
 
-    private void warnIfExpired(JsonFieldReader answer) {
-        if (!answer.text("expiredUntil").isEmpty()) {
+    private void warnIfExpired(HistoryReply answer) {
+        if (answer.expiredUntil() != null) {
             var err = spec.commandLine().getErr();
             err.println(
                     ("warning: the history is incomplete, because entries up to %s have expired"
                                     + " (see the setting authority.audit-retention)")
-                            .formatted(answer.time("expiredUntil")));
+                            .formatted(Terminal.time(answer.expiredUntil())));
             err.flush();
         }
     }
 
+    private HistoryReply request(Map<String, String> query) throws IOException {
+        return Json.fromTree(
+                authority.get(new RequestUri("/v1/history", query)), HistoryReply.class);
+    }
+
     private void poll(Map<String, String> query) {
         try {
-            show(authority.get("/v1/history", query), false);
+            show(request(query), false);
         } catch (CommandException | IOException unreachable) {
             // The next poll tries again, so that --follow continues after the authority fails over.
         }
     }
 
     /** Prints the events of a response that have not been printed yet. */
-    private void show(Map<?, ?> answer, boolean first) throws IOException {
+    private void show(HistoryReply answer, boolean first) throws IOException {
         var out = spec.commandLine().getOut();
-        var json = new JsonFieldReader(answer);
+
         var entries =
-                json.objects("entries").stream()
+                answer.entries().stream()
                         .filter(entry ->
-                                entry.number("sequence")
-                                        > printed.getOrDefault(entry.text("entity"), -1L))
+                                entry.sequence() > printed.getOrDefault(entry.entity(), -1L))
                         .toList();
         if (follow && output.isStructured()) {
             for (var entry : entries) {
-                out.print(output.streamItem(entry.fields()));
+                out.print(output.streamItem(entry));
             }
             out.flush();
         } else {
             var shown = entries.stream().filter(entry -> all || !isInternal(entry)).toList();
             output.print(out, () -> first ? table(shown).toString() : lines(shown), () -> answer);
         }
-        entries.forEach(
-                entry -> printed.merge(entry.text("entity"), entry.number("sequence"), Math::max));
-        if (!json.text("entity").isEmpty()) {
-            followed = json.text("entity");
+        entries.forEach(entry -> printed.merge(entry.entity(), entry.sequence(), Math::max));
+        if (answer.entity() != null) {
+            followed = answer.entity();
         }
     }
 
     /** Returns whether an event only records that the previous event was sent to the nodes. */
-    static boolean isInternal(JsonFieldReader entry) {
-        return entry.text("event").equals("published");
+    static boolean isInternal(Entry entry) {
+        return entry.event().equals("published");
     }
 
-    static TextTable table(List<JsonFieldReader> entries) {
+    static TextTable table(List<Entry> entries) {
         var table = new TextTable("TIME", "BY", "EVENT", "MESSAGE", "CAUSE");
         entries.forEach(entry -> table.row(row(entry)));
         return table.optional("EVENT");
     }
 
-    private static String lines(List<JsonFieldReader> entries) {
+    private static String lines(List<Entry> entries) {
         var lines = new StringBuilder();
         entries.forEach(entry -> lines.append(String.join("  ", row(entry))).append('\n'));
         return lines.toString();
     }
 
-    private static List<String> row(JsonFieldReader entry) {
-        // An authority of an earlier release sends no names.
-        var reporter =
-                entry.text(entry.text("reporterName").isEmpty() ? "reporter" : "reporterName");
+    private static List<String> row(Entry entry) {
+
         return List.of(
-                entry.time("happened"),
-                reporter.isEmpty() ? "authority" : reporter,
-                entry.text("event"),
-                entry.text("message"),
-                cause(entry.object("cause")));
+                Terminal.time(entry.happened()),
+                Objects.requireNonNullElse(entry.reporterName(), "authority"),
+                entry.event(),
+                entry.message(),
+                cause(entry.cause()));
     }
 
     /**
      * Formats the cause of an event for the table: the rule that triggered the event, and with
      * {@code -o wide} the records that the rule used.
      */
-    private static String cause(@Nullable JsonFieldReader cause) {
+    private static String cause(@Nullable Cause cause) {
         if (cause == null) {
             return "";
         }
-        var records = cause.list("records");
+        var records = String.join(",", cause.records());
         return records.isEmpty() || !Terminal.isWide()
-                ? cause.text("rule")
-                : cause.text("rule") + " (" + records + ")";
+                ? cause.rule()
+                : cause.rule() + " (" + records + ")";
     }
 }

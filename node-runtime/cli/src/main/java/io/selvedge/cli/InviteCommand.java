@@ -7,7 +7,7 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.cli.support.Terminal;
 import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.InvitationState;
 import io.selvedge.enrollment.NodeEnrollment;
@@ -194,7 +194,7 @@ final class InviteCommand implements Callable<Integer> {
                             "the invitation for %s is valid until %s; run this on"
                                     + " its host as root:%n%n  selvedge join %s%n%n",
                             invitation.node(),
-                            JsonFieldReader.time(invitation.expiresAt()),
+                            Terminal.time(invitation.expiresAt()),
                             invitation.token());
         }
         out().flush();

@@ -7,7 +7,9 @@ import io.selvedge.apply.ObjectStatus;
 import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.enrollment.NodeInventoryEntry;
+import io.selvedge.json.Json;
 import io.selvedge.model.Role;
+import io.selvedge.node.diagnostics.RemoteClusterReport;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -133,7 +135,12 @@ record ListedObject(
                         types.isEmpty() && !manifest.fields().isEmpty() ? byDefault : types);
             }
             case "Cluster" -> {
-                cells.put("STATE", ClusterTable.state(live));
+                cells.put(
+                        "STATE",
+                        live.fields().isEmpty()
+                                ? ""
+                                : ClusterTable.state(
+                                        Json.fromTree(live.fields(), RemoteClusterReport.class)));
                 cells.put("CIDRS", spec.list("cidrs"));
                 cells.put("SINCE", live.time("since"));
                 cells.put("PROBLEM", live.text("problem"));

@@ -150,7 +150,7 @@ final class ObjectLister {
 
     private static @Nullable String queryFor(String kind) {
         return kind.equals("Pod") || kind.equals(KindNames.SERVICE_IMPORT)
-                ? KindNames.plural(kind)
+                ? "GET /v1/" + KindNames.plural(kind)
                 : STATUS_FIELDS.containsKey(kind) ? STATUS_QUERY : null;
     }
 

@@ -9,6 +9,7 @@ import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WatchOption;
+import io.selvedge.node.diagnostics.RequestUri;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -132,10 +133,10 @@ abstract class PointInTimeQueryCommand implements Callable<Integer> {
     private JsonFieldReader answer() throws IOException {
         Map<String, String> query =
                 at == null ? Map.of() : Map.of("at", TimeParser.fromNow().parse(at).toString());
-        var answer = new JsonFieldReader(authority.get(path, query));
+        var answer = new JsonFieldReader(authority.get(new RequestUri(path, query)));
         for (int i = 0; i < STARTUP_RETRIES && isStillLoading(answer); i++) {
             LockSupport.parkNanos(startupWait.toNanos() / STARTUP_RETRIES);
-            answer = new JsonFieldReader(authority.get(path, query));
+            answer = new JsonFieldReader(authority.get(new RequestUri(path, query)));
         }
         if (isStillLoading(answer)) {
             throw new CommandException(

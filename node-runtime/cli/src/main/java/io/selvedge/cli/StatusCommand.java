@@ -12,6 +12,9 @@ import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.PolicyStatusTable;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WaitNotice;
+import io.selvedge.json.Json;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.node.diagnostics.PolicySummary;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -49,7 +52,7 @@ final class StatusCommand extends PointInTimeQueryCommand {
      * other nodes, in milliseconds. The limit is shorter than the client timeout. If one node is
      * unresponsive, the client therefore still receives the results of the other nodes.
      */
-    static final String CHECK_DEADLINE_MILLIS = "4500";
+    static final int CHECK_DEADLINE_MILLIS = 4_500;
 
     private static final JsonFieldReader EMPTY = new JsonFieldReader(Map.of());
     private static final String UNHEALTHY_WARNING =
@@ -73,7 +76,8 @@ final class StatusCommand extends PointInTimeQueryCommand {
         }
         var timeout =
                 healthWait.await(() -> {
-                    var checks = liveApi().orElseThrow().query("checks", new LinkedHashMap<>());
+                    var checks =
+                            liveApi().orElseThrow().get(new DiagnosticsRequest.Checks(null).uri());
                     return DoctorCommand.firstError(new JsonFieldReader(checks));
                 });
         int code = super.call();
@@ -134,9 +138,7 @@ final class StatusCommand extends PointInTimeQueryCommand {
     private static JsonFieldReader checks(FabricQueryClient api) {
         try {
             return new JsonFieldReader(
-                    api.query(
-                            "checks",
-                            new LinkedHashMap<>(Map.of("within", CHECK_DEADLINE_MILLIS))));
+                    api.get(new DiagnosticsRequest.Checks(CHECK_DEADLINE_MILLIS).uri()));
         } catch (IOException | CommandException unreachable) {
             return EMPTY;
         }
@@ -222,15 +224,22 @@ final class StatusCommand extends PointInTimeQueryCommand {
         status.objects("nodes").forEach(node -> unlisted.remove(node.text("name")));
         unlisted.forEach(name -> problems.append("! %s did not respond\n".formatted(name)));
         var clusters = ClusterTable.of(status);
-        var checks = awaitChecks().objects("nodes");
+        var policies = new LinkedHashMap<String, PolicySummary>();
+        for (var node : awaitChecks().objects("nodes")) {
+            var policy = node.object("networkPolicy");
+            if (policy != null) {
+                policies.put(
+                        node.text("node"), Json.fromTree(policy.fields(), PolicySummary.class));
+            }
+        }
         return problems
                 + tables
                 + (all.size() > MAX_LISTED_SERVICES
                         ? "%d more services are not shown; use -o json to list all\n"
                                 .formatted(all.size() - MAX_LISTED_SERVICES)
                         : "")
-                + (checks.stream().anyMatch(PolicyStatusTable::isRelevant)
-                        ? PolicyStatusTable.of(checks)
+                + (policies.values().stream().anyMatch(PolicyStatusTable::isRelevant)
+                        ? PolicyStatusTable.of(policies)
                         : "")
                 + clusters.table()
                 + clusters.findings()

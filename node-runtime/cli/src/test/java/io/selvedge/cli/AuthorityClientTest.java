@@ -10,6 +10,7 @@ import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.node.diagnostics.RequestUri;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -34,7 +35,8 @@ class AuthorityClientTest {
     @Test
     void reportsPodWithoutEnrolledNodeAsUnreachable() {
         var pod = new NodeSocketClient(directory.resolve("missing.conf"), /* isInPod= */ true);
-        assertThatThrownBy(() -> new AuthorityClient(pod).get("/v1/status", Map.of()))
+        assertThatThrownBy(
+                        () -> new AuthorityClient(pod).get(new RequestUri("/v1/status", Map.of())))
                 .hasMessageContaining("has not enrolled its node yet")
                 .isInstanceOfSatisfying(
                         CommandException.class,
@@ -110,6 +112,6 @@ class AuthorityClientTest {
     private static @Nullable Object queriedNode(Path installed, String... args) throws IOException {
         var client = new AuthorityClient(new NodeSocketClient(installed, /* isInPod= */ false));
         new CommandLine(new ClientCommand(client)).parseArgs(args);
-        return client.get("/v1/status", Map.of()).get("node");
+        return client.get(new RequestUri("/v1/status", Map.of())).get("node");
     }
 }

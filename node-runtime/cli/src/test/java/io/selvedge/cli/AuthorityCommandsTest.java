@@ -13,8 +13,7 @@ import io.selvedge.api.SampleAuditHistory;
 import io.selvedge.cli.node.LazySubcommands;
 import io.selvedge.cli.node.NodeMain;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonFieldReader;
-import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.cli.support.Terminal;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -53,10 +52,7 @@ class AuthorityCommandsTest {
     }
 
     private void open(AuditApi api) throws IOException {
-        socket =
-                LineServer.open(
-                        directory.resolve("node.sock"),
-                        LineServer.Handler.of(line -> answer(api, line)));
+        socket = LineServer.open(directory.resolve("node.sock"), LineServer.Handler.of(api::line));
     }
 
     @AfterEach
@@ -132,8 +128,8 @@ class AuthorityCommandsTest {
     void statusAndTopologyShowPastOutageInEveryFormat() {
         history.blockTraffic("<FORWARD> \"drops\"");
         var at = SampleAuditHistory.START.plusSeconds(270).toString();
-        var since = JsonFieldReader.time(SampleAuditHistory.START.plusSeconds(240));
-        var until = JsonFieldReader.time(SampleAuditHistory.START.plusSeconds(300));
+        var since = Terminal.time(SampleAuditHistory.START.plusSeconds(240));
+        var until = Terminal.time(SampleAuditHistory.START.plusSeconds(300));
         for (var command : List.of("status", "topology")) {
             out.getBuffer().setLength(0);
             assertThat(run(command, "--at", at)).isZero();
@@ -207,7 +203,7 @@ class AuthorityCommandsTest {
         assertThat(out.toString())
                 .contains("LAST SEEN")
                 .containsPattern(
-                        "edge1 .*" + JsonFieldReader.time(SampleAuditHistory.END.minusSeconds(60)));
+                        "edge1 .*" + Terminal.time(SampleAuditHistory.END.minusSeconds(60)));
     }
 
     @Test
@@ -305,14 +301,6 @@ edge2          edge2 did not respond
                 .isEqualTo(
                         "edge1 to edge2 (10.244.2.254): 2 of 3 pings answered, round trip 12.50 to 17.50 ms,"
                                 + " average 15.00 ms\n");
-    }
-
-    private static String answer(AuditApi api, String line) {
-        return line.startsWith("GET ")
-                ? api.line(line)
-                : SampleAuditHistory.diagnosticsReply(
-                        Objects.requireNonNull(
-                                DiagnosticsRequest.parse(List.of(line.strip().split(" ", -1)))));
     }
 
     private int run(String... args) {

@@ -4,7 +4,9 @@ package io.selvedge.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.api.HistoryReply;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -23,11 +25,26 @@ class DescribeCommandTest {
                                 "removed x",
                                 "declared b")
                         .map(line -> line.split(" ", 2))
-                        .map(it -> new JsonFieldReader(Map.of("event", it[0], "message", it[1])))
+                        .map(it ->
+                                new HistoryReply.Entry(
+                                        EntityKind.NODE,
+                                        "",
+                                        "",
+                                        0,
+                                        it[0],
+                                        it[1],
+                                        Instant.EPOCH,
+                                        "",
+                                        null,
+                                        Instant.EPOCH,
+                                        null,
+                                        null,
+                                        null,
+                                        Map.of()))
                         .toList();
 
         assertThat(DescribeCommand.latestEvents(entries, true))
-                .extracting(entry -> entry.text("message"))
+                .extracting(HistoryReply.Entry::message)
                 .containsExactly("a", "r", "b", "x", "b");
         assertThat(DescribeCommand.latestEvents(entries, false)).hasSize(6);
     }

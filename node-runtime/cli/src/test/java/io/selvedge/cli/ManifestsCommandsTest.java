@@ -499,10 +499,10 @@ class ManifestsCommandsTest {
     }
 
     private static String answer(String line) {
-        if (line.equals("serviceimports")) {
+        if (line.equals("GET /v1/serviceimports")) {
             return "{\"status\":200,\"body\":{\"serviceimports\":[{\"name\":\"shop/till\"}]}}";
         }
-        if (line.equals("pods") || line.startsWith("GET /v1/history")) {
+        if (line.equals("GET /v1/pods") || line.startsWith("GET /v1/history")) {
             return """
             {"status":200,"body":{"pods":[{"name":"default/undeclared","node":"edge1"}],\
             "entries":[{"event":"granted","message":"admitted"},{"event":"published"}]}}\

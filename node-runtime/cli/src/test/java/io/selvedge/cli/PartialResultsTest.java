@@ -100,7 +100,7 @@ class PartialResultsTest {
     }
 
     private String answer(String line) {
-        if (!line.startsWith("GET")) {
+        if (line.startsWith("GET /v1/checks") || line.startsWith("GET /v1/explain")) {
             screensWhileWaiting.add(screen.toString());
             if (screensWhileWaiting.size() > checksUntilCurrent) {
                 checks = "\"node\":\"b\",\"current\":true,";

@@ -4,25 +4,22 @@ package io.selvedge.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.actors.audit.AuditExpired;
 import io.selvedge.actors.audit.AuditTrail;
 import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.AuditUnavailable;
 import io.selvedge.actors.audit.FabricStatus;
-import io.selvedge.actors.audit.FabricTopology;
 import io.selvedge.actors.audit.NamedHistory;
 import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.json.Json;
 import io.selvedge.model.DidYouMean;
+import io.selvedge.model.EnumNames;
+import io.selvedge.node.diagnostics.ApiResponse;
+import io.selvedge.node.diagnostics.ClustersReply;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
-import io.selvedge.node.diagnostics.DiagnosticsRequest.Checks;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Clusters;
-import io.selvedge.node.diagnostics.DiagnosticsRequest.Convergence;
-import io.selvedge.node.diagnostics.DiagnosticsRequest.Explain;
-import io.selvedge.node.diagnostics.DiagnosticsRequest.Ping;
-import io.selvedge.node.diagnostics.DiagnosticsRequest.Resolve;
-import io.selvedge.node.diagnostics.DiagnosticsRequest.Service;
+import io.selvedge.node.diagnostics.RemoteClusterReport;
+import io.selvedge.node.diagnostics.RequestUri;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -76,10 +73,12 @@ public final class AuditApi {
     }
 
     /** Returns the contents of {@code openapi.json}, the OpenAPI description of this API. */
-    static byte[] description() {
+    static String description() {
         try (var in = AuditApi.class.getResourceAsStream("openapi.json")) {
-            return Objects.requireNonNull(in, "openapi.json is missing from the jar")
-                    .readAllBytes();
+            return new String(
+                    Objects.requireNonNull(in, "openapi.json is missing from the jar")
+                            .readAllBytes(),
+                    UTF_8);
         } catch (IOException unreadable) {
             throw new UncheckedIOException(unreadable);
         }
@@ -96,10 +95,9 @@ public final class AuditApi {
                 line.startsWith("GET ")
                         ? get(line.substring("GET ".length()))
                         : ApiResponse.problem(
-                                ApiResponse.BAD_REQUEST,
+                                400,
                                 "invalid request: expected a line such as GET /v1/openapi.json");
-        return "{\"status\":%d,\"body\":%s}"
-                .formatted(response.status(), ApiJson.text(response.body()));
+        return Json.write(response);
     }
 
     /** Handles a GET request for the given path and query string. */
@@ -112,81 +110,57 @@ public final class AuditApi {
                         statusAt(
                                 request,
                                 status ->
-                                        ApiJson.status(
+                                        StatusReply.of(
                                                 status,
                                                 request.text("at") == null
                                                         ? liveStatus.get()
-                                                        : LiveFabricStatus.UNKNOWN));
+                                                        : LiveFabricStatus.UNKNOWN,
+                                                clusters(request)));
                 case "/v1/topology" ->
-                        statusAt(request, status -> ApiJson.of(FabricTopology.of(status)));
-                case "/v1/checks" ->
-                        runDiagnostic(new Checks(timeout(request.allowOnly("within"))));
-                case "/v1/convergence" -> {
-                    var _ = request.allowOnly();
-                    yield runDiagnostic(new Convergence());
-                }
-                case "/v1/explain" -> {
-                    var from = request.allowOnly("from", "to", "within").required("from");
-                    yield runDiagnostic(
-                            new Explain(from, request.required("to"), timeout(request)));
-                }
-                case "/v1/service" -> {
-                    var name = request.allowOnly("name", "from").required("name");
-                    yield runDiagnostic(new Service(name, request.optional("from")));
-                }
-                case "/v1/resolve" -> {
-                    var name = request.allowOnly("name", "type", "from").required("name");
-                    yield runDiagnostic(
-                            new Resolve(name, request.required("type"), request.optional("from")));
-                }
-                case "/v1/ping" -> {
-                    var from = request.allowOnly("from", "to", "count").required("from");
-                    var to = request.required("to");
-                    int count = DiagnosticsRequest.parseCount(request.required("count"));
-                    yield runDiagnostic(new Ping(from, to, count));
-                }
+                        statusAt(request, status -> TopologyReply.of(status, clusters(request)));
+                case "/v1/checks",
+                        "/v1/convergence",
+                        "/v1/explain",
+                        "/v1/service",
+                        "/v1/resolve",
+                        "/v1/ping" ->
+                        runDiagnostic(Objects.requireNonNull(DiagnosticsRequest.parse(request)));
                 case "/v1/openapi.json" -> {
                     request.allowOnly();
-                    yield ApiResponse.ok(ApiJson.parse(description()));
+                    yield ApiResponse.ok(Json.parse(description()));
                 }
                 default ->
                         ApiResponse.problem(
-                                ApiResponse.NOT_FOUND,
+                                404,
                                 "unknown path %s; see /v1/openapi.json".formatted(request.path()));
             };
         } catch (IllegalArgumentException invalid) {
-            return ApiResponse.problem(
-                    ApiResponse.BAD_REQUEST, String.valueOf(invalid.getMessage()));
+            return ApiResponse.problem(400, invalid.getMessage());
         } catch (AuditExpired expired) {
-            return ApiResponse.problem(ApiResponse.NOT_FOUND, String.valueOf(expired.getMessage()));
+            return ApiResponse.problem(404, expired.getMessage());
         } catch (AuditUnavailable unavailable) {
-            return ApiResponse.problem(
-                    ApiResponse.UNAVAILABLE, String.valueOf(unavailable.getMessage()));
+            return ApiResponse.problem(503, unavailable.getMessage());
         }
     }
 
-    /** Adds the current state of the remote clusters, if there are any. */
-    private JsonNode withClusters(JsonNode body) {
-        var clusters =
-                ApiJson.parse(diagnostics.apply(new Clusters()).getBytes(UTF_8))
-                        .at("/body/clusters");
-        return clusters.isEmpty() ? body : ((ObjectNode) body).set("clusters", clusters);
+    /** Returns the current state of the remote clusters, or none for a request about the past. */
+    private List<RemoteClusterReport> clusters(RequestUri request) {
+        return request.text("at") == null
+                ? Json.fromTree(runDiagnostic(new Clusters()).body(), ClustersReply.class)
+                        .clusters()
+                : List.of();
     }
 
     private ApiResponse runDiagnostic(DiagnosticsRequest request) {
-        return ApiResponse.parse(diagnostics.apply(request));
+        return Json.read(diagnostics.apply(request), ApiResponse.class);
     }
 
-    private static @Nullable Duration timeout(RequestUri uri) {
-        return DiagnosticsRequest.parseTimeout(uri.optional("within"));
-    }
-
-    private ApiResponse statusAt(RequestUri request, Function<FabricStatus, JsonNode> view) {
+    private ApiResponse statusAt(RequestUri request, Function<FabricStatus, Record> view) {
         request.allowOnly("at");
         var at = request.instant("at");
         var now = clock.instant();
         if (at == null) {
-            return ApiResponse.ok(withClusters(view.apply(trail.status(now))));
+            return ApiResponse.ok(view.apply(trail.status(now)));
         }
         var status = trail.statusAt(at);
         var outside =
@@ -195,7 +169,7 @@ public final class AuditApi {
                         : null;
         return outside == null
                 ? ApiResponse.ok(view.apply(status))
-                : ApiResponse.problem(ApiResponse.NOT_FOUND, outside);
+                : ApiResponse.problem(404, outside);
     }
 
     /**
@@ -228,17 +202,24 @@ public final class AuditApi {
         var found = history.query(query);
         return switch (found.result()) {
             case HistoryResult.Entries entries ->
-                    ApiResponse.ok(ApiJson.history(entries, found.entity(), history::withNames));
+                    ApiResponse.ok(
+                            new HistoryReply(
+                                    found.entity(),
+                                    entries.expiredUntil(),
+                                    entries.entries().stream()
+                                            .map(each ->
+                                                    HistoryReply.entry(each, history::withNames))
+                                            .toList()));
             case HistoryResult.Unknown(var name, var suggestions) ->
                     notFound(query.kind(), name, suggestions);
             case HistoryResult.Ambiguous(var name, var kinds) ->
                     ApiResponse.problem(
-                            ApiResponse.BAD_REQUEST,
+                            400,
                             "the name '%s' is ambiguous (matches %s): specify the kind"
                                     .formatted(
                                             name,
                                             kinds.stream()
-                                                    .map(ApiJson::kind)
+                                                    .map(EnumNames::lower)
                                                     .collect(Collectors.joining(" and "))));
         };
     }
@@ -247,23 +228,21 @@ public final class AuditApi {
         if ((kind == null || kind == EntityKind.NODE)
                 && liveStatus.get().seen().containsKey(name)) {
             return ApiResponse.problem(
-                    ApiResponse.UNAVAILABLE,
+                    503,
                     ("node %s is running, but the authority has not read its history"
                                     + " yet: retry in a few seconds")
                             .formatted(name));
         }
-        var what = kind == null ? "nothing" : "no " + ApiJson.kind(kind);
+        var what = kind == null ? "nothing" : "no " + EnumNames.lower(kind);
         var hint = suggestions.isEmpty() ? "" : "; " + DidYouMean.question(suggestions);
         var endpoints = name.replace("|", " and ");
         var problem =
-                ApiJson.problem(
-                        endpoints.equals(name)
-                                ? "%s is named '%s'%s".formatted(what, name, hint)
-                                : ("the history has no tunnel between %s: run"
-                                                + " 'selvedge why-not %s' to find out why")
-                                        .formatted(endpoints, name.replace('|', ' ')));
-        suggestions.forEach(problem.putArray("near")::add);
-        return new ApiResponse(ApiResponse.NOT_FOUND, problem);
+                endpoints.equals(name)
+                        ? "%s is named '%s'%s".formatted(what, name, hint)
+                        : ("the history has no tunnel between %s: run"
+                                        + " 'selvedge why-not %s' to find out why")
+                                .formatted(endpoints, name.replace('|', ' '));
+        return new ApiResponse(404, new ApiResponse.Failure(problem, suggestions));
     }
 
     private static @Nullable EntityKind kind(@Nullable String text) {
@@ -271,7 +250,7 @@ public final class AuditApi {
             return null;
         }
         return Stream.of(EntityKind.values())
-                .filter(kind -> ApiJson.kind(kind).equals(text))
+                .filter(kind -> EnumNames.lower(kind).equals(text))
                 .findFirst()
                 .orElseThrow(() ->
                         new IllegalArgumentException(

@@ -14,9 +14,11 @@ import akka.http.javadsl.model.headers.TlsSessionInfo;
 import akka.japi.function.Function;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.selvedge.json.Json;
 import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.model.IpAddress;
+import io.selvedge.node.diagnostics.ApiResponse;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -130,17 +132,15 @@ public final class AuthorityApi implements ClusterComponent {
         var answer =
                 !isAllowed(request)
                         ? ApiResponse.problem(
-                                ApiResponse.FORBIDDEN,
+                                403,
                                 "access denied: only cloud nodes may use this API;"
                                         + " use the enrollment credentials of a cloud node")
                         : !request.method().equals(HttpMethods.GET)
-                                ? ApiResponse.problem(
-                                        ApiResponse.METHOD_NOT_ALLOWED,
-                                        "this API is read-only: use GET")
+                                ? ApiResponse.problem(405, "this API is read-only: use GET")
                                 : api.get(target(request));
         return HttpResponse.create()
                 .withStatus(answer.status())
-                .withEntity(ContentTypes.APPLICATION_JSON, ApiJson.text(answer.body()));
+                .withEntity(ContentTypes.APPLICATION_JSON, Json.write(answer.body()));
     }
 
     private boolean isAllowed(HttpRequest request) {

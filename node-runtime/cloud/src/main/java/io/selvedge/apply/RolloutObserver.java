@@ -6,7 +6,6 @@ import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.JsonFieldReader;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
 
 /** Reports the progress of a rollout, as seen by the cloud node that reads the manifests. */
 public interface RolloutObserver {
@@ -29,8 +28,7 @@ public interface RolloutObserver {
 
             @Override
             public JsonFieldReader checks() throws IOException {
-                return new JsonFieldReader(
-                        NodeSocketClient.query(socket, "checks", new LinkedHashMap<>()));
+                return new JsonFieldReader(NodeSocketClient.line(socket, "GET /v1/checks"));
             }
         };
     }

@@ -2,18 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.console;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.actors.audit.AuditExpired;
 import io.selvedge.actors.audit.AuditUnavailable;
-import io.selvedge.api.RequestUri;
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
 import io.selvedge.console.ConsoleSnapshot.NodeState;
 import io.selvedge.console.ConsoleSnapshot.TunnelRow;
 import io.selvedge.console.ConsoleSnapshot.TunnelState;
 import io.selvedge.model.EnumNames;
-import java.net.URLEncoder;
+import io.selvedge.node.diagnostics.RequestUri;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -23,7 +20,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -314,13 +310,10 @@ final class ConsoleApi implements AutoCloseable {
 
     private ObjectNode history(
             @Nullable String kind, String name, @Nullable Instant until, int limit, long version) {
-        var line =
-                "GET /v1/history?notes=false&limit=%d&name=%s%s%s"
-                        .formatted(
-                                limit,
-                                encode(name),
-                                kind == null ? "" : "&kind=" + encode(kind),
-                                until == null ? "" : "&until=" + until);
+        var parameters = new TreeMap<>(Map.of("name", name, "notes", "false", "limit", "" + limit));
+        parameters.compute("kind", (_, _) -> kind);
+        parameters.compute("until", (_, _) -> Objects.toString(until, null));
+        var line = apiRequest("history", parameters);
         return histories.get(
                 List.of(line, version),
                 () -> {
@@ -358,10 +351,7 @@ final class ConsoleApi implements AutoCloseable {
         if (query.equals("resolve")) {
             values.putIfAbsent("type", "A");
         }
-        var line =
-                values.entrySet().stream()
-                        .map(each -> each.getKey() + "=" + encode(each.getValue()))
-                        .collect(Collectors.joining("&", "GET /v1/" + query + "?", ""));
+        var line = apiRequest(query, values);
         return nodeQueries.get(
                 line,
                 () ->
@@ -422,10 +412,7 @@ final class ConsoleApi implements AutoCloseable {
 
     private static int number(RequestUri request, String name, int fallback, int min, int max) {
         long value = request.number(name, fallback);
-        if (value < min || value > max) {
-            throw new IllegalArgumentException(
-                    "invalid %s %d: must be from %d to %d".formatted(name, value, min, max));
-        }
+        RequestUri.requireRange(name, value, min, max);
         return (int) value;
     }
 
@@ -456,7 +443,7 @@ final class ConsoleApi implements AutoCloseable {
         return Stream.concat(Stream.of(names), Stream.of(name)).toArray(String[]::new);
     }
 
-    private static String encode(String text) {
-        return URLEncoder.encode(text, UTF_8);
+    private static String apiRequest(String name, Map<String, String> parameters) {
+        return "GET " + new RequestUri("/v1/" + name, parameters);
     }
 }

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.api;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -10,6 +9,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.networknt.schema.JsonSchemaFactory;
 import com.networknt.schema.SpecVersion;
 import io.selvedge.actors.audit.MemoryAuditTrail;
+import io.selvedge.json.Json;
+import io.selvedge.node.diagnostics.ApiResponse;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that the audit API conforms to {@code openapi.json}. */
 class AuditApiTest {
-    private static final JsonNode DOCUMENT = ApiJson.parse(AuditApi.description());
+    private static final JsonNode DOCUMENT =
+            SampleAuditHistory.json(Json.parse(AuditApi.description()));
     private static final Map<String, String> VALUES =
             Map.ofEntries(
                     Map.entry("name", "edge1%7Cedge2"),
@@ -97,16 +99,18 @@ class AuditApiTest {
     void describesProblemOfInvalidRequest(String target, int status) {
         var answer = api.get(target);
         assertThat(answer.status()).isEqualTo(status);
-        assertThat(answer.body().get("problem").textValue()).isNotBlank();
+        assertThat(SampleAuditHistory.json(answer.body()).get("problem").textValue()).isNotBlank();
         assertValid("/v1/history", answer);
     }
 
     @Test
     void reportsLastSeenOnlyForCurrentTime() {
-        var now = api.get("/v1/status").body().get("nodes");
+        var now = SampleAuditHistory.json(api.get("/v1/status").body()).get("nodes");
         assertThat(now.findValuesAsText("lastSeen"))
                 .containsExactly("2026-11-22T10:09:00Z", "null");
-        var past = api.get("/v1/status?at=2026-11-22T10:05:00Z").body().get("nodes");
+        var past =
+                SampleAuditHistory.json(api.get("/v1/status?at=2026-11-22T10:05:00Z").body())
+                        .get("nodes");
         assertThat(past.findValuesAsText("lastSeen")).containsExactly("null", "null");
     }
 
@@ -119,9 +123,9 @@ class AuditApiTest {
                         SampleAuditHistory::liveStatus,
                         SampleAuditHistory::diagnosticsReply);
         for (var part : List.of("nodes", "tunnels", "communities")) {
-            assertThat(early.get("/v1/status").body().get(part))
+            assertThat(SampleAuditHistory.json(early.get("/v1/status").body()).get(part))
                     .isNotEmpty()
-                    .isEqualTo(api.get("/v1/status").body().get(part));
+                    .isEqualTo(SampleAuditHistory.json(api.get("/v1/status").body()).get(part));
         }
     }
 
@@ -131,7 +135,7 @@ class AuditApiTest {
         for (var path : List.of("/v1/status", "/v1/topology")) {
             var answer = api.get(path + "?at=" + moment);
             assertThat(answer.status()).isEqualTo(404);
-            assertThat(answer.body().get("problem").textValue())
+            assertThat(SampleAuditHistory.json(answer.body()).get("problem").textValue())
                     .isEqualTo(
                             moment
                                     + " is outside the recorded history, which spans 2026-11-22T10:00:00Z"
@@ -150,27 +154,37 @@ class AuditApiTest {
                         SampleAuditHistory::diagnosticsReply);
         assertThat(empty.get("/v1/status").status()).isEqualTo(200);
         assertThat(
-                        empty.get("/v1/status?at=" + SampleAuditHistory.START)
-                                .body()
+                        SampleAuditHistory.json(
+                                        empty.get("/v1/status?at=" + SampleAuditHistory.START)
+                                                .body())
                                 .get("problem")
                                 .textValue())
                 .startsWith("there is no history yet");
         var running = empty.get("/v1/history?name=edge1");
-        assertThat(running.status()).as("%s", running.body()).isEqualTo(503);
+        assertThat(running.status())
+                .as("%s", SampleAuditHistory.json(running.body()))
+                .isEqualTo(503);
         assertThat(empty.get("/v1/history?name=edge2").status()).isEqualTo(404);
     }
 
     @Test
     void reportsProblemsOnlyForCurrentTime() {
-        assertThat(api.get("/v1/status").body().get("problems"))
+        assertThat(SampleAuditHistory.json(api.get("/v1/status").body()).get("problems"))
                 .extracting(JsonNode::textValue)
                 .containsExactly("a.yaml:1:1: is wrong; fix it");
-        assertThat(api.get("/v1/status?at=2026-11-22T10:05:00Z").body().get("problems")).isEmpty();
+        assertThat(
+                        SampleAuditHistory.json(
+                                        api.get("/v1/status?at=2026-11-22T10:05:00Z").body())
+                                .get("problems"))
+                .isEmpty();
     }
 
     @Test
     void suggestsSimilarNamesForUnknownName() {
-        assertThat(api.get("/v1/history?name=egde1").body().at("/near/0").textValue())
+        assertThat(
+                        SampleAuditHistory.json(api.get("/v1/history?name=egde1").body())
+                                .at("/near/0")
+                                .textValue())
                 .isEqualTo("edge1");
     }
 
@@ -182,9 +196,10 @@ class AuditApiTest {
 
     @Test
     void socketRequestReturnsSameResponseAsHttp() {
-        var answer = ApiJson.parse(api.line("GET /v1/topology").getBytes(UTF_8));
+        var answer = SampleAuditHistory.json(Json.parse(api.line("GET /v1/topology")));
         assertThat(answer.get("status").intValue()).isEqualTo(200);
-        assertThat(answer.get("body")).isEqualTo(api.get("/v1/topology").body());
+        assertThat(answer.get("body"))
+                .isEqualTo(SampleAuditHistory.json(api.get("/v1/topology").body()));
         assertThat(api.line("status")).startsWith("{\"status\":400");
     }
 
@@ -212,7 +227,7 @@ class AuditApiTest {
         var problems =
                 JsonSchemaFactory.getInstance(SpecVersion.VersionFlag.V202012)
                         .getSchema(schema)
-                        .validate(answer.body());
-        assertThat(problems).as("%s: %s", path, answer.body()).isEmpty();
+                        .validate(SampleAuditHistory.json(answer.body()));
+        assertThat(problems).as("%s: %s", path, SampleAuditHistory.json(answer.body())).isEmpty();
     }
 }

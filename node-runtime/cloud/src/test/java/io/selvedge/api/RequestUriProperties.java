@@ -5,6 +5,7 @@ package io.selvedge.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.node.diagnostics.RequestUri;
 import java.net.URLEncoder;
 import java.time.InstantSource;
 import net.jqwik.api.Arbitraries;
@@ -28,10 +29,11 @@ class RequestUriProperties {
     @Property(tries = 3_000)
     void arbitraryUriReturnsResultOrOneLineError(@ForAll("targets") String target) {
         var answer = api.get(target);
-        assertThat(answer.status())
-                .isIn(ApiResponse.OK, ApiResponse.BAD_REQUEST, ApiResponse.NOT_FOUND);
-        if (answer.status() != ApiResponse.OK) {
-            assertThat(answer.body().get("problem").textValue()).isNotBlank().doesNotContain("\n");
+        assertThat(answer.status()).isIn(200, 400, 404);
+        if (answer.status() != 200) {
+            assertThat(SampleAuditHistory.json(answer.body()).get("problem").textValue())
+                    .isNotBlank()
+                    .doesNotContain("\n");
         }
         assertThat(api.line("GET " + target)).startsWith("{\"status\":" + answer.status());
     }
@@ -39,7 +41,8 @@ class RequestUriProperties {
     @Example
     void rejectsOverlongUri() {
         var request = "/v1/history?name=" + "x".repeat(RequestUri.LENGTH_MAX);
-        assertThat(api.get(request).body().get("problem").textValue()).contains("shorten it");
+        assertThat(SampleAuditHistory.json(api.get(request).body()).get("problem").textValue())
+                .contains("shorten it");
     }
 
     /** The in-memory audit trail of this test accepts any year, but a database does not. */
@@ -47,8 +50,8 @@ class RequestUriProperties {
     void rejectsTimeOutsideSupportedYears(@ForAll("outOfRangeTimes") String target) {
         var answer = api.get(target);
 
-        assertThat(answer.status()).isEqualTo(ApiResponse.BAD_REQUEST);
-        assertThat(answer.body().get("problem").textValue())
+        assertThat(answer.status()).isEqualTo(400);
+        assertThat(SampleAuditHistory.json(answer.body()).get("problem").textValue())
                 .contains("the year must be between 1970 and 9999");
     }
 

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.api;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.actors.audit.AuditEvent;
 import io.selvedge.actors.audit.AuditFact;
 import io.selvedge.actors.audit.AuditFactChange;
@@ -11,6 +13,7 @@ import io.selvedge.actors.audit.MemoryAuditTrail;
 import io.selvedge.actors.audit.TunnelHealth;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.json.Json;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.ReportCause;
@@ -85,14 +88,14 @@ public final class SampleAuditHistory {
             case DiagnosticsRequest.Service _ ->
 """
 {"status":200,"body":{"service":"shop/till","from":"edge1","version":"1.42","podSource":"the runtime","notes":[],
- "ports":[{"at":"10.96.7.7:80/TCP","rule":"site","more":0,"endpoints":[{"pod":"till-0","node":"edge2",
- "address":"10.244.2.7:8080","verdict":"chosen","why":"through a tunnel, round trip up to 4 ms","since":""}]}]}}
+ "ports":[{"at":"10.96.7.7:80/TCP","rule":"site","more":0,"endpoints":[{"pod":"till-0","cluster":"","node":"edge2",
+ "address":"10.244.2.7:8080","verdict":"chosen","why":"through a tunnel, round trip up to 4 ms","since":null}]}]}}
 """;
             case DiagnosticsRequest.Resolve _ ->
 """
-{"status":200,"body":{"from":"edge1","name":"till.shop.svc.global.","type":"A","rcode":"NOERROR","origin":"zone","rule":"nearest first",
+{"status":200,"body":{"from":"edge1","name":"till.shop.svc.global.","type":"A","rcode":"NOERROR","origin":"zone","podError":null,"rule":"nearest first",
  "records":[{"name":"till.shop.svc.global.","type":"A","value":"10.244.2.7","ttl":30}],"more":0,"notes":[],
- "endpoints":[{"pod":"till-0","node":"edge2","address":"10.244.2.7","verdict":"included","why":"ready; in the same site"}]}}
+ "endpoints":[{"pod":"till-0","cluster":"","node":"edge2","address":"10.244.2.7","verdict":"included","since":null,"why":"ready; in the same site"}]}}
 """;
             case DiagnosticsRequest.Convergence _ ->
 """
@@ -109,7 +112,7 @@ public final class SampleAuditHistory {
     private static String explainReply(String from, String to) {
         if (to.equals("edge3")) {
             return """
-            {"status":200,"body":{"from":"%1$s","to":"%2$s","subjects":["beijing/1","beijing/3"],
+            {"status":200,"body":{"from":"%1$s","to":"%2$s","subjects":["beijing/1","beijing/3"],"pending":[],"policy":null,"service":null,
             "broken":null,"paths":[{"from":"%1$s","to":"%2$s","links":[],"problem":null},
             {"from":"%2$s","to":"%1$s","links":[],"problem":"%2$s did not respond"}]}}
             """
@@ -119,7 +122,7 @@ public final class SampleAuditHistory {
                 "\"link\":\"path\",\"state\":\"failed\",\"message\":\"no path for 12 s\","
                         + "\"records\":[],\"fix\":\"check that the node is running\"";
         return """
-        {"status":200,"body":{"from":"%1$s","to":"%2$s","subjects":["beijing/1","beijing/2"],
+        {"status":200,"body":{"from":"%1$s","to":"%2$s","subjects":["beijing/1","beijing/2"],"pending":[],"policy":null,"service":null,
         "broken":{"from":"%1$s","to":"%2$s",%3$s},
         "paths":[{"from":"%1$s","to":"%2$s","links":[{%3$s}],"problem":null},
         {"from":"%2$s","to":"%1$s","links":[],"problem":"%2$s did not respond"}]}}
@@ -235,5 +238,10 @@ public final class SampleAuditHistory {
                         reporter == null ? null : CAUSE,
                         "{\"event\":\"" + event + "\"}");
         return new AuditEvent(entry, List.of(change), name);
+    }
+
+    /** Returns a reply as a client parses it. */
+    static JsonNode json(Object reply) {
+        return new ObjectMapper().valueToTree(Json.parse(Json.write(reply)));
     }
 }

@@ -51,7 +51,6 @@ import java.nio.file.Files;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -320,19 +319,17 @@ public final class Node implements LivenessCheck, AutoCloseable {
         if (MetricsServer.isRequest(line)) {
             return http.answer(line);
         }
-        var words = List.of(line.strip().split(" +", -1));
-        return switch (words.getFirst()) {
-            case "GET" -> cluster.queryAuthority(line);
+        var request = line.strip();
+        if (request.startsWith("GET ")) {
+            var answer = cluster.diagnostics().answer(request.substring("GET ".length()));
+            return answer == null ? cluster.queryAuthority(line) : answer;
+        }
+        return switch (request) {
             case "status" -> status.json();
             case "metrics" -> http.metrics();
             case "restart-cluster" -> "{\"restarting\":" + cluster.restart() + "}";
             default ->
-                    Objects.requireNonNullElse(
-                            cluster.diagnostics().answer(words),
-                            "{\"error\":\"unknown request; expected one of: status,"
-                                    + " checks, convergence, metrics, service NAME, resolve"
-                                    + " NAME TYPE, queries NUMBER, explain A B, ping A B"
-                                    + " COUNT, restart-cluster, GET /v1/openapi.json\"}");
+                    "{\"error\":\"unknown request; expected status, metrics, restart-cluster or a line such as GET /v1/checks\"}";
         };
     }
 

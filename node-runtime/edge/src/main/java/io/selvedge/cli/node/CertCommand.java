@@ -6,8 +6,8 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandGroup;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
@@ -25,9 +25,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -48,6 +46,29 @@ import picocli.CommandLine.Spec;
         footer = {"  selvedge cert view", "  selvedge cert verify"})
 final class CertCommand extends CommandGroup {
     private static final Integer SAN_IP_ADDRESS = 7;
+
+    /**
+     * The output of {@code selvedge cert view}: the node's certificate, followed by its trusted
+     * CAs.
+     */
+    record Output(List<CertificateSummary> certificates) {}
+
+    /**
+     * An X.509 certificate.
+     *
+     * @param names the subject alternative names
+     * @param key the algorithm of the public key
+     * @param signature the algorithm of the signature
+     */
+    record CertificateSummary(
+            String subject,
+            String issuer,
+            boolean ca,
+            List<String> names,
+            String key,
+            String signature,
+            Instant notBefore,
+            Instant notAfter) {}
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -70,25 +91,24 @@ final class CertCommand extends CommandGroup {
         if (file == null) {
             certificates.addAll(trustedCas(node));
         }
-        var all = new ArrayList<Map<String, Object>>();
+        var all = new ArrayList<CertificateSummary>();
         var table =
                 new TextTable("SUBJECT", "ISSUER", "CA", "NAMES", "KEY", "NOT BEFORE", "NOT AFTER");
         for (var certificate : certificates) {
-            all.add(fields(certificate));
-            var json = new JsonFieldReader(all.getLast());
+            var each = summary(certificate);
+            all.add(each);
             table.row(
-                    json.text("subject"),
-                    json.text("issuer"),
-                    json.flag("ca") ? "yes" : "",
-                    json.list("names"),
-                    json.text("key"),
-                    json.time("notBefore"),
-                    certificate.getNotAfter().toInstant().equals(Certificates.NO_EXPIRY)
+                    each.subject(),
+                    each.issuer(),
+                    each.ca() ? "yes" : "",
+                    String.join(",", each.names()),
+                    each.key(),
+                    Terminal.time(each.notBefore()),
+                    each.notAfter().equals(Certificates.NO_EXPIRY)
                             ? "never expires"
-                            : json.time("notAfter"));
+                            : Terminal.time(each.notAfter()));
         }
-        output.print(
-                spec.commandLine().getOut(), table::toString, () -> Map.of("certificates", all));
+        output.print(spec.commandLine().getOut(), table::toString, () -> new Output(all));
         return ExitCode.DONE.code();
     }
 
@@ -144,18 +164,17 @@ final class CertCommand extends CommandGroup {
         return ExitCode.DONE.code();
     }
 
-    private static Map<String, Object> fields(X509Certificate certificate)
+    private static CertificateSummary summary(X509Certificate certificate)
             throws GeneralSecurityException {
-        var fields = new LinkedHashMap<String, Object>();
-        fields.put("subject", certificate.getSubjectX500Principal().getName());
-        fields.put("issuer", certificate.getIssuerX500Principal().getName());
-        fields.put("ca", certificate.getBasicConstraints() >= 0);
-        fields.put("names", names(certificate).map(name -> String.valueOf(name.get(1))).toList());
-        fields.put("key", certificate.getPublicKey().getAlgorithm());
-        fields.put("signature", certificate.getSigAlgName());
-        fields.put("notBefore", certificate.getNotBefore().toInstant().toString());
-        fields.put("notAfter", certificate.getNotAfter().toInstant().toString());
-        return fields;
+        return new CertificateSummary(
+                certificate.getSubjectX500Principal().getName(),
+                certificate.getIssuerX500Principal().getName(),
+                certificate.getBasicConstraints() >= 0,
+                names(certificate).map(name -> String.valueOf(name.get(1))).toList(),
+                certificate.getPublicKey().getAlgorithm(),
+                certificate.getSigAlgName(),
+                certificate.getNotBefore().toInstant(),
+                certificate.getNotAfter().toInstant());
     }
 
     private static boolean hasAddress(X509Certificate certificate, IpAddress address)

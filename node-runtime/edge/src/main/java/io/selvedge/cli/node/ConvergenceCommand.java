@@ -4,12 +4,11 @@ package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
-import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
+import io.selvedge.node.diagnostics.ConvergenceReply;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import java.io.IOException;
-import java.util.LinkedHashMap;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -35,17 +34,17 @@ public final class ConvergenceCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var answer = new JsonFieldReader(api.query("convergence", new LinkedHashMap<>()));
-        var outdated = Objects.requireNonNull(answer.object("outdated")).fields();
+        var answer = api.query(new DiagnosticsRequest.Convergence(), ConvergenceReply.class);
+        var outdated = answer.outdated();
         var table = new TextTable("OUTDATED NODE", "REASON");
-        outdated.forEach((node, reason) -> table.row(String.valueOf(node), String.valueOf(reason)));
-        long nodes = answer.number("nodes");
+        outdated.forEach(table::row);
+        long nodes = answer.nodes();
         output.print(
                 spec.commandLine().getOut(),
                 () ->
                         "%s%d of %d nodes have applied the latest records\n"
                                 .formatted(table.toCompactString(), nodes - outdated.size(), nodes),
-                answer::fields);
+                () -> answer);
         return (outdated.isEmpty() ? ExitCode.DONE : ExitCode.FAILED).code();
     }
 }

@@ -4,14 +4,14 @@ package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.Terminal;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.node.diagnostics.DnsLogReply;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
@@ -52,7 +52,7 @@ public final class DnsLogCommand implements Callable<Integer> {
         }
         var out = spec.commandLine().getOut();
         var seen = queriesFrom(0);
-        long next = seen.isEmpty() ? 0 : seen.getLast().number("number") + 1;
+        long next = seen.isEmpty() ? 0 : seen.getLast().number() + 1;
         if (!output.isStructured()) {
             out.printf(ROW_FORMAT, "TIME", "CLIENT", "VIA", "RCODE", "ORIGIN", "TYPE", "NAME")
                     .flush();
@@ -62,37 +62,33 @@ public final class DnsLogCommand implements Callable<Integer> {
                 polls--) {
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
             for (var query : queriesFrom(next)) {
-                if (next > 0 && query.number("number") > next) {
+                if (next > 0 && query.number() > next) {
                     spec.commandLine()
                             .getErr()
                             .printf(
                                     "(%d queries were skipped because they arrived too fast)%n",
-                                    query.number("number") - next)
+                                    query.number() - next)
                             .flush();
                 }
-                next = query.number("number") + 1;
+                next = query.number() + 1;
                 out.print(
                         output.isStructured()
-                                ? output.streamItem(query.fields())
+                                ? output.streamItem(query)
                                 : ROW_FORMAT.formatted(
-                                        JsonFieldReader.time(Instant.now()),
-                                        query.text("client"),
-                                        query.text("protocol"),
-                                        query.text("rcode"),
-                                        query.text("origin"),
-                                        query.text("type"),
-                                        query.text("name")));
+                                        Terminal.time(Instant.now()),
+                                        query.client(),
+                                        query.protocol(),
+                                        query.rcode(),
+                                        query.origin(),
+                                        query.type(),
+                                        query.name()));
             }
             out.flush();
         }
         return ExitCode.DONE.code();
     }
 
-    private List<JsonFieldReader> queriesFrom(long number) throws IOException {
-        return new JsonFieldReader(
-                        node.query(
-                                "queries",
-                                new LinkedHashMap<>(Map.of("from", String.valueOf(number)))))
-                .objects("queries");
+    private List<DnsLogReply.Entry> queriesFrom(long number) throws IOException {
+        return node.query(new DiagnosticsRequest.Queries(number), DnsLogReply.class).queries();
     }
 }

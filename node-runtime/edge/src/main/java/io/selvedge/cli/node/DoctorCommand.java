@@ -10,9 +10,9 @@ import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WaitNotice;
 import io.selvedge.cli.support.WatchOption;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
@@ -54,7 +54,7 @@ public final class DoctorCommand implements Callable<Integer> {
 
     private JsonFieldReader checks() throws IOException {
         try (var _ = WaitNotice.start("waiting for the nodes to respond")) {
-            return new JsonFieldReader(api.query("checks", new LinkedHashMap<>()));
+            return new JsonFieldReader(api.get(new DiagnosticsRequest.Checks(null).uri()));
         }
     }
 

@@ -2,19 +2,26 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
-import com.fasterxml.jackson.jr.ob.JSON;
+import static io.selvedge.model.EnumNames.lower;
+
 import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.HealthWaitOptions;
-import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.PolicyStatusTable;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WatchOption;
+import io.selvedge.json.Json;
+import io.selvedge.model.Role;
+import io.selvedge.node.diagnostics.NodeStatus;
+import io.selvedge.paths.PathHealth;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.util.List;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -48,59 +55,58 @@ final class LocalStatusCommand implements Callable<Integer> {
         return code;
     }
 
-    private JsonFieldReader status() throws IOException {
-        return new JsonFieldReader(
-                JSON.std.mapFrom(NodeSocketClient.request(node.requirePath(), "status")));
+    private NodeStatus status() throws IOException {
+        var reply = NodeSocketClient.request(node.requirePath(), "status");
+        return Json.read(new String(reply, StandardCharsets.UTF_8), NodeStatus.class);
     }
 
     private ExitCode print(PrintWriter out) throws IOException {
         var status = status();
-        output.print(out, () -> text(status), status::fields);
+        output.print(out, () -> text(status), () -> status);
         return ExitCode.DONE;
     }
 
-    private static String problem(JsonFieldReader status) {
-        if (!status.text("health").equals("healthy")) {
-            return "the health of this node is " + status.text("health");
+    private static String problem(NodeStatus status) {
+        if (status.health() != PathHealth.HEALTHY) {
+            return "the health of this node is " + lower(status.health());
         }
-        return status.flag("inSync") ? "" : "this node has not applied the latest records";
+        return status.inSync() ? "" : "this node has not applied the latest records";
     }
 
-    private static String text(JsonFieldReader status) {
+    private static String text(NodeStatus status) {
         var node =
                 new TextTable("NODE", "HEALTH", "ROLES", "SITE", "FABRIC", "RECORDS")
                         .row(
-                                status.text("node"),
-                                status.text("health"),
-                                status.list("roles"),
-                                status.text("site"),
-                                status.text("fabricAddress"),
-                                status.flag("inSync") ? "synced" : "outdated");
+                                status.node(),
+                                lower(status.health()),
+                                status.roles().stream()
+                                        .map(Role::toString)
+                                        .collect(Collectors.joining(",")),
+                                Objects.toString(status.site(), ""),
+                                Objects.toString(status.fabricAddress(), ""),
+                                status.inSync() ? "synced" : "outdated");
         var tunnels = new TextTable("PEER", "HEALTH", "TUNNEL", "PATH", "RELAY", "PROBLEM");
-        for (var tunnel : status.objects("tunnels")) {
-            var fault = tunnel.object("fault");
+        for (var tunnel : status.tunnels()) {
+            var fault = tunnel.fault();
             tunnels.row(
-                    tunnel.text("peer"),
-                    tunnel.text("health"),
-                    tunnel.text("state"),
-                    tunnel.text("path"),
-                    tunnel.text("relay"),
-                    fault == null ? "" : fault.text("message"));
+                    tunnel.peer(),
+                    lower(tunnel.health()),
+                    lower(tunnel.state()),
+                    lower(tunnel.path()),
+                    Objects.toString(tunnel.relay(), ""),
+                    fault == null ? "" : fault.message());
         }
         var text = new StringBuilder(node.toCompactString() + "\n" + tunnels.toCompactString());
-        var addresses = status.object("podAddresses");
-        if (addresses != null && !addresses.fields().isEmpty()) {
+        var addresses = status.podAddresses();
+        if (!addresses.isEmpty()) {
             text.append(
                     "\npod addresses: %d used, %d free\n"
-                            .formatted(addresses.number("used"), addresses.number("free")));
+                            .formatted(addresses.get("used"), addresses.get("free")));
         }
-        text.append(PolicyStatusTable.of(List.of(status)));
-        var clusters = ClusterTable.of(status);
+        text.append(PolicyStatusTable.of(Map.of(status.node(), status.networkPolicy())));
+        var clusters = new ClusterTable(status.clusters());
         text.append(clusters.table()).append(clusters.findings());
-        var faults = status.object("faults");
-        if (faults != null) {
-            faults.fields().values().forEach(fault -> text.append("! %s\n".formatted(fault)));
-        }
+        status.faults().values().forEach(fault -> text.append("! %s\n".formatted(fault)));
         return text.toString();
     }
 }

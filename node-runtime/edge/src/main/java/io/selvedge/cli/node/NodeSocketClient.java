@@ -6,6 +6,7 @@ import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
+import io.selvedge.node.diagnostics.RequestUri;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.socket.LineClient;
 import java.io.IOException;
@@ -15,7 +16,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -66,9 +66,8 @@ public final class NodeSocketClient implements FabricQueryClient {
     }
 
     @Override
-    public Map<?, ?> query(String name, SequencedMap<String, String> parameters)
-            throws IOException {
-        return query(requirePath(), name, parameters);
+    public Map<?, ?> get(RequestUri uri) throws IOException {
+        return line(requirePath(), "GET " + uri);
     }
 
     /** Returns the node's socket like {@link #path}, but fails if no node is installed. */
@@ -105,12 +104,6 @@ public final class NodeSocketClient implements FabricQueryClient {
         return config == null && !Files.exists(defaultConfig)
                 ? Optional.empty()
                 : Optional.of(NodeSettings.socketOf(config == null ? defaultConfig : config));
-    }
-
-    /** Sends a query to the node that listens on the given socket and returns the response body. */
-    public static Map<?, ?> query(Path socket, String name, SequencedMap<String, String> parameters)
-            throws IOException {
-        return line(socket, name + " " + String.join(" ", parameters.values()));
     }
 
     /**

@@ -2,8 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
-import io.selvedge.cli.support.JsonFieldReader;
+import static io.selvedge.model.EnumNames.lower;
+
 import io.selvedge.cli.support.TextTable;
+import io.selvedge.explain.ConnectivityExplanation.Check;
+import io.selvedge.explain.ConnectivityExplanation.CheckResult;
+import io.selvedge.explain.ConnectivityExplanation.State;
+import io.selvedge.node.diagnostics.ExplainReply;
+import io.selvedge.node.diagnostics.PathExplanation;
 import java.util.List;
 import java.util.Set;
 
@@ -14,73 +20,69 @@ final class PathText {
      * reports them. The output names that node, because the failure message only refers to "this
      * host".
      */
-    private static final Set<String> HOST_LOCAL_LINKS = Set.of("filter", "route");
+    private static final Set<Check> HOST_LOCAL_LINKS = Set.of(Check.FILTER, Check.ROUTE);
 
     private PathText() {}
 
     /** Formats the first broken link and its fix. */
-    static String verdict(JsonFieldReader answer) {
-        var broken = answer.object("broken");
+    static String verdict(ExplainReply answer) {
+        var broken = answer.broken();
         // The first line is the verdict, so a broken path comes before the policies.
-        boolean pathIsBroken = broken != null && !broken.text("link").equals("policy");
+        boolean pathIsBroken = broken != null && broken.link() != Check.POLICY;
         var text = new StringBuilder(pathIsBroken ? "" : policyText(answer));
-        boolean hasPolicy = answer.object("policy") != null;
+        boolean hasPolicy = answer.policy() != null;
         if (hasPolicy
                 && !pathIsBroken
-                && answer.objects("paths").stream()
-                        .allMatch(path ->
-                                path.objects("links").isEmpty()
-                                        && path.text("problem").isEmpty())) {
+                && answer.paths().stream()
+                        .allMatch(path -> path.links().isEmpty() && path.problem() == null)) {
             // The connection stays on one node or leaves the fabric, so it has no tunnel.
             return text.toString();
         }
-        if (broken == null || broken.text("link").equals("policy")) {
-            var both = title(answer).replace(" to ", " and ");
+        if (broken == null || broken.link() == Check.POLICY) {
+            var both = answer.from() + " and " + answer.to();
             text.append(
-                    isComplete(answer)
+                    answer.isComplete()
                             ? (hasPolicy
                                             ? "no failed check was found on the path between %s\n"
                                             : "no failed check was found between %s; the probes do not"
                                                     + " test rules for individual pods or ports\n")
                                     .formatted(both)
-                            : (answer.texts("pending").isEmpty()
+                            : (answer.pending().isEmpty()
                                             ? "cannot determine what is wrong between %s\n"
                                             : "the checks between %s are incomplete\n")
                                     .formatted(both));
         } else {
-            var link = broken.text("link");
+            var link = broken.link();
             text.append(
-                    "the path from %s fails the %s check%s: %s\n"
+                    "the path from %s to %s fails the %s check%s: %s\n"
                             .formatted(
-                                    title(broken),
-                                    link,
-                                    HOST_LOCAL_LINKS.contains(link)
-                                            ? " on " + broken.text("from")
-                                            : "",
-                                    broken.text("message")));
-            var fix = broken.text("fix");
+                                    broken.from(),
+                                    broken.to(),
+                                    lower(link),
+                                    HOST_LOCAL_LINKS.contains(link) ? " on " + broken.from() : "",
+                                    broken.message()));
+            var fix = broken.fix();
             text.append(fix.isEmpty() ? "" : "  - %s\n".formatted(fix));
         }
-        for (var direction : answer.objects("paths")) {
-            var problem = direction.text("problem");
-            text.append(problem.isEmpty() ? "" : "  - %s\n".formatted(problem));
-            for (var link : direction.objects("links")) {
-                if (link.text("link").equals("translation")) {
-                    text.append(
-                            "  - addresses are translated: %s\n".formatted(link.text("message")));
+        for (var direction : answer.paths()) {
+            var problem = direction.problem();
+            text.append(problem == null ? "" : "  - %s\n".formatted(problem));
+            for (var link : direction.links()) {
+                if (link.link() == Check.TRANSLATION) {
+                    text.append("  - addresses are translated: %s\n".formatted(link.message()));
                 }
-                if (link.text("link").equals("probes")
-                        && link.text("state").equals("unknown")
-                        && answer.texts("pending").isEmpty()) {
-                    text.append("  - %s\n".formatted(link.text("message")));
+                if (link.link() == Check.PROBES
+                        && link.state() == State.UNKNOWN
+                        && answer.pending().isEmpty()) {
+                    text.append("  - %s\n".formatted(link.message()));
                 }
                 text.append(
-                        link.text("state").equals("degraded")
+                        link.state() == State.DEGRADED
                                 ? "  - the path from %s is degraded at the %s link: %s\n"
                                         .formatted(
                                                 title(direction),
-                                                link.text("link"),
-                                                link.text("message"))
+                                                lower(link.link()),
+                                                link.message())
                                 : "");
             }
         }
@@ -88,32 +90,32 @@ final class PathText {
     }
 
     /** Formats all links of both directions. */
-    static String allLinks(JsonFieldReader answer) {
+    static String allLinks(ExplainReply answer) {
         var text = new StringBuilder();
-        for (var direction : answer.objects("paths")) {
-            var links = direction.objects("links");
-            var problem = direction.text("problem");
-            if (!links.isEmpty() || !problem.isEmpty()) {
+        for (var direction : answer.paths()) {
+            var links = direction.links();
+            var problem = direction.problem();
+            if (!links.isEmpty() || problem != null) {
                 text.append(text.isEmpty() ? "" : "\n").append(title(direction)).append('\n');
                 text.append(links.isEmpty() ? "" : table(links));
-                text.append(problem.isEmpty() ? "" : "! " + problem + "\n");
+                text.append(problem == null ? "" : "! " + problem + "\n");
             }
         }
         var policy = policyText(answer);
         return text + (text.isEmpty() || policy.isEmpty() ? "" : "\n") + policy;
     }
 
-    private static String table(List<JsonFieldReader> links) {
+    private static String table(List<CheckResult> links) {
         var table = new TextTable("LINK", "STATE", "REASON", "RECORDS").optional("RECORDS");
         var fixes = new StringBuilder();
         for (var link : links) {
             table.row(
-                    link.text("link"),
-                    link.text("state"),
-                    link.text("message"),
-                    link.list("records"));
-            var fix = link.text("fix");
-            fixes.append(fix.isEmpty() ? "" : "  - %s: %s\n".formatted(link.text("link"), fix));
+                    lower(link.link()),
+                    lower(link.state()),
+                    link.message(),
+                    String.join(",", link.records()));
+            var fix = link.fix();
+            fixes.append(fix.isEmpty() ? "" : "  - %s: %s\n".formatted(lower(link.link()), fix));
         }
         return table.toString() + fixes;
     }
@@ -122,20 +124,20 @@ final class PathText {
      * Formats the decisions of the network policies, or returns an empty string if the response has
      * none.
      */
-    private static String policyText(JsonFieldReader answer) {
-        var policy = answer.object("policy");
-        var service = answer.object("service");
+    private static String policyText(ExplainReply answer) {
+        var policy = answer.policy();
+        var service = answer.service();
         if (service == null) {
             return policy == null ? "" : connectionText(policy);
         }
-        var checked = service.objects("policies");
-        long backends = service.number("backends");
+        var checked = service.policies();
+        long backends = service.backends();
         var text =
                 new StringBuilder(
                         "Service %s on %s has %d usable backend%s%s\n"
                                 .formatted(
-                                        service.text("name"),
-                                        service.text("port"),
+                                        service.name(),
+                                        service.port(),
                                         backends,
                                         backends == 1 ? "" : "s",
                                         checked.size() < backends
@@ -146,36 +148,36 @@ final class PathText {
         return text.toString();
     }
 
-    private static String connectionText(JsonFieldReader policy) {
+    private static String connectionText(ExplainReply.PolicyDecision policy) {
         var summary =
-                switch (policy.text("verdict")) {
-                    case "denied" -> "network policies deny %s";
-                    case "allowed" -> "no network policy blocks %s";
-                    case "partial" -> "network policies restrict %s; use --port to check one port";
+                switch (policy.verdict()) {
+                    case DENIED -> "network policies deny %s";
+                    case ALLOWED -> "no network policy blocks %s";
+                    case PARTIAL -> "network policies restrict %s; use --port to check one port";
                     default -> "cannot determine whether network policies allow %s";
                 };
-        var port = policy.text("port");
+        var port = policy.port();
         var connection =
                 "%s from %s to %s%s"
                         .formatted(
                                 port.isEmpty() ? "connections" : "the connection",
-                                policy.text("client"),
-                                policy.text("server"),
+                                policy.client(),
+                                policy.server(),
                                 port.isEmpty() ? "" : " on " + port);
         var text = new StringBuilder(summary.formatted(connection)).append('\n');
-        for (var check : policy.objects("checks")) {
+        for (var check : policy.checks()) {
             text.append(
                     "  %s on %s: %s: %s%s\n"
                             .formatted(
-                                    check.text("direction"),
-                                    check.text("node"),
-                                    check.text("state"),
-                                    check.text("message"),
-                                    check.text("ageSeconds").isEmpty()
+                                    lower(check.direction()),
+                                    check.node(),
+                                    lower(check.state()),
+                                    check.message(),
+                                    check.ageSeconds() == null
                                             ? ""
                                             : " (policies published %s ago)"
-                                                    .formatted(age(check.number("ageSeconds")))));
-            var fix = check.text("fix");
+                                                    .formatted(age(check.ageSeconds()))));
+            var fix = check.fix();
             text.append(fix.isEmpty() ? "" : "    - %s\n".formatted(fix));
         }
         return text.toString();
@@ -187,13 +189,7 @@ final class PathText {
                 : seconds < 7200 ? seconds / 60 + " min" : seconds / 3600 + " h";
     }
 
-    static boolean isComplete(JsonFieldReader answer) {
-        return answer.texts("pending").isEmpty()
-                && answer.objects("paths").stream()
-                        .allMatch(direction -> direction.text("problem").isEmpty());
-    }
-
-    private static String title(JsonFieldReader direction) {
-        return "%s to %s".formatted(direction.text("from"), direction.text("to"));
+    private static String title(PathExplanation direction) {
+        return direction.from() + " to " + direction.to();
     }
 }

@@ -4,12 +4,12 @@ package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
-import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.NamespaceOption;
 import io.selvedge.cli.support.OutputOption;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Ping;
+import io.selvedge.node.diagnostics.PingReply;
 import java.io.IOException;
-import java.util.LinkedHashMap;
-import java.util.List;
+import java.util.DoubleSummaryStatistics;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -64,34 +64,32 @@ public final class PingCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var parameters = new LinkedHashMap<String, String>();
-        parameters.put("from", namespace.qualify(from));
-        parameters.put("to", namespace.qualify(to));
-        parameters.put("count", Integer.toString(count));
-        var answer = new JsonFieldReader(api.query("ping", parameters));
-        var roundTrips = answer.numbers("milliseconds");
-        var answered = roundTrips.stream().filter(each -> each >= 0).toList();
-        output.print(
-                spec.commandLine().getOut(),
-                () -> text(answer, roundTrips, answered),
-                answer::fields);
-        return (answered.isEmpty() ? ExitCode.FAILED : ExitCode.DONE).code();
+        var reply =
+                api.query(
+                        new Ping(namespace.qualify(from), namespace.qualify(to), count),
+                        PingReply.class);
+        var times =
+                reply.milliseconds().stream()
+                        .mapToDouble(each -> each)
+                        .filter(each -> each >= 0)
+                        .summaryStatistics();
+        output.print(spec.commandLine().getOut(), () -> text(reply, times), () -> reply);
+        return (times.getCount() == 0 ? ExitCode.FAILED : ExitCode.DONE).code();
     }
 
-    private String text(JsonFieldReader answer, List<Double> roundTrips, List<Double> answered) {
+    private String text(PingReply reply, DoubleSummaryStatistics times) {
         var line =
                 "%s to %s (%s): %d of %d pings answered"
                         .formatted(
-                                answer.text("from"),
-                                answer.text("to"),
-                                answer.text("address"),
-                                answered.size(),
-                                roundTrips.size());
-        if (answered.isEmpty()) {
+                                reply.from(),
+                                reply.to(),
+                                reply.address(),
+                                times.getCount(),
+                                reply.milliseconds().size());
+        if (times.getCount() == 0) {
             return "%s%n  - to find the cause: selvedge why-not %s %s%n"
                     .formatted(line, namespace.qualify(from), namespace.qualify(to));
         }
-        var times = answered.stream().mapToDouble(Double::doubleValue).summaryStatistics();
         return String.format(
                 Locale.ROOT,
                 "%s, round trip %.2f to %.2f ms, average %.2f ms%n",

@@ -4,17 +4,13 @@ package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
-import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.NamespaceOption;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Resolve;
+import io.selvedge.node.diagnostics.ResolveReply;
 import java.io.IOException;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -77,67 +73,57 @@ public final class ResolveCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         boolean relative = namespace.name() != null && name.matches("[\\w-]+");
-        var parameters =
-                new LinkedHashMap<>(
-                        Map.of("name", relative ? name + "." + namespace.name() : name));
-        parameters.put("type", type);
-        if (from != null) {
-            parameters.put("from", namespace.qualify(from));
-        }
-        var answer = new JsonFieldReader(api.query("resolve", parameters));
-        output.print(spec.commandLine().getOut(), () -> text(answer), answer::fields);
-        boolean failed = answer.objects("records").isEmpty() || !answer.text("podError").isEmpty();
+        var request =
+                new Resolve(
+                        relative ? name + "." + namespace.name() : name,
+                        type,
+                        from == null ? null : namespace.qualify(from));
+        var answer = api.query(request, ResolveReply.class);
+        output.print(spec.commandLine().getOut(), () -> text(answer), () -> answer);
+        boolean failed = answer.records().isEmpty() || answer.podError() != null;
         return (failed ? ExitCode.FAILED : ExitCode.DONE).code();
     }
 
-    private static String text(JsonFieldReader answer) {
-        if (!answer.text("podError").isEmpty()) {
+    private static String text(ResolveReply answer) {
+        if (answer.podError() != null) {
             return "%s %s, from %s: pods do not reach the node's DNS server\n%s\n"
-                    .formatted(
-                            answer.text("name"),
-                            answer.text("type"),
-                            answer.text("from"),
-                            answer.text("podError"));
+                    .formatted(answer.name(), answer.type(), answer.from(), answer.podError());
         }
         var origin =
-                switch (answer.text("origin")) {
-                    case "zone" -> "answered from the local zone";
-                    case "cache" -> "answered from the cache";
-                    case "stale" -> "answered from an expired cache entry";
+                switch (answer.origin()) {
+                    case ZONE -> "answered from the local zone";
+                    case CACHE -> "answered from the cache";
+                    case STALE -> "answered from an expired cache entry";
                     default -> "answered by an upstream server";
                 };
         var text =
                 new StringBuilder(
                         "%s %s, from %s: %s, %s\n%s\n"
                                 .formatted(
-                                        answer.text("name"),
-                                        answer.text("type"),
-                                        answer.text("from"),
-                                        answer.text("rcode"),
+                                        answer.name(),
+                                        answer.type(),
+                                        answer.from(),
+                                        answer.rcode(),
                                         origin,
-                                        answer.text("rule")));
-        text.append(table(answer.objects("records"), "name", "ttl", "type", "value"));
-        text.append(table(answer.objects("endpoints"), "pod", "node", "address", "verdict", "why"));
-        text.append(
-                answer.number("more") == 0 ? "" : "and %d more\n".formatted(answer.number("more")));
-        answer.texts("notes").forEach(note -> text.append("- ").append(note).append('\n'));
+                                        answer.rule()));
+        var records = new TextTable("NAME", "TTL", "TYPE", "VALUE");
+        answer.records()
+                .forEach(each ->
+                        records.row(
+                                each.name(), Long.toString(each.ttl()), each.type(), each.value()));
+        var endpoints = new TextTable("POD", "NODE", "ADDRESS", "VERDICT", "WHY");
+        answer.endpoints()
+                .forEach(each ->
+                        endpoints.row(
+                                each.pod(),
+                                each.location(),
+                                each.address(),
+                                each.verdict(),
+                                each.why()));
+        text.append(answer.records().isEmpty() ? "" : "\n" + records.toCompactString());
+        text.append(answer.endpoints().isEmpty() ? "" : "\n" + endpoints.toCompactString());
+        text.append(answer.more() == 0 ? "" : "and %d more\n".formatted(answer.more()));
+        answer.notes().forEach(note -> text.append("- ").append(note).append('\n'));
         return text.toString();
-    }
-
-    private static String table(List<JsonFieldReader> rows, String... fields) {
-        var table =
-                new TextTable(
-                        Stream.of(fields)
-                                .map(each -> each.toUpperCase(Locale.ROOT))
-                                .toArray(String[]::new));
-        rows.forEach(row ->
-                table.row(
-                        Stream.of(fields)
-                                .map(field ->
-                                        field.equals("node")
-                                                ? ServiceCommand.location(row)
-                                                : row.text(field))
-                                .toArray(String[]::new)));
-        return rows.isEmpty() ? "" : "\n" + table.toCompactString();
     }
 }

@@ -4,13 +4,13 @@ package io.selvedge.cli.node;
 
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
-import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.NamespaceOption;
 import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
+import io.selvedge.node.diagnostics.DiagnosticsRequest.Service;
+import io.selvedge.node.diagnostics.ServiceReply;
 import java.io.IOException;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -59,17 +59,13 @@ public final class ServiceCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        var parameters =
-                new LinkedHashMap<>(
-                        Map.of(
-                                "name",
-                                namespace.qualify(name).replaceFirst("^(svc|services?)/", "")));
-        if (from != null) {
-            parameters.put("from", namespace.qualify(from));
-        }
-        var answer = new JsonFieldReader(api.query("service", parameters));
-        output.print(spec.commandLine().getOut(), () -> text(answer), answer::fields);
-        return (answer.objects("ports").stream().anyMatch(ServiceCommand::lacksEndpoint)
+        var service = namespace.qualify(name).replaceFirst("^(svc|services?)/", "");
+        var answer =
+                api.query(
+                        new Service(service, from == null ? null : namespace.qualify(from)),
+                        ServiceReply.class);
+        output.print(spec.commandLine().getOut(), () -> text(answer), () -> answer);
+        return (answer.ports().stream().anyMatch(ServiceCommand::lacksEndpoint)
                         ? ExitCode.FAILED
                         : ExitCode.DONE)
                 .code();
@@ -80,54 +76,45 @@ public final class ServiceCommand implements Callable<Integer> {
      * traffic to a NodePort or external address, because with a Local traffic policy most nodes are
      * expected to have no endpoint for that traffic.
      */
-    private static boolean lacksEndpoint(JsonFieldReader port) {
-        return Set.of("refused", "kube-proxy").contains(port.text("rule"))
-                && !port.text("at").endsWith("from outside");
+    private static boolean lacksEndpoint(ServiceReply.Port port) {
+        return Set.of("refused", "kube-proxy").contains(port.rule())
+                && !port.at().endsWith("from outside");
     }
 
-    private static String text(JsonFieldReader answer) {
-        var source = answer.text("podSource");
-        var version = answer.text("version");
+    private static String text(ServiceReply answer) {
+        var source = answer.podSource();
+        var version = answer.version();
         var text =
                 new StringBuilder(
                         "%s%s, as seen from node %s, which %s\n"
                                 .formatted(
-                                        answer.text("service"),
+                                        answer.service(),
                                         version.isEmpty() ? "" : ", version " + version,
-                                        answer.text("from"),
+                                        answer.from(),
                                         source.isEmpty()
                                                 ? "cannot determine which pods it runs"
                                                 : "gets its list of pods from " + source));
-        for (var port : answer.objects("ports")) {
+        for (var port : answer.ports()) {
             var table =
                     new TextTable("POD", "NODE", "ADDRESS", "VERDICT", "SINCE", "REASON")
                             .optional("SINCE");
-            port.objects("endpoints")
+            port.endpoints()
                     .forEach(each ->
                             table.row(
-                                    each.text("pod"),
-                                    location(each),
-                                    each.text("address"),
-                                    each.text("verdict"),
-                                    each.time("since"),
-                                    each.text("why")));
+                                    each.pod(),
+                                    each.location(),
+                                    each.address(),
+                                    each.verdict(),
+                                    Terminal.time(each.since()),
+                                    each.why()));
             text.append(
                     "\n%s %s\n%s"
                             .formatted(
-                                    port.text("at"),
-                                    describeRule(port.text("rule")),
-                                    table.toCompactString()));
-            text.append(
-                    port.number("more") == 0 ? "" : "and %d more\n".formatted(port.number("more")));
+                                    port.at(), describeRule(port.rule()), table.toCompactString()));
+            text.append(port.more() == 0 ? "" : "and %d more\n".formatted(port.more()));
         }
-        answer.texts("notes").forEach(note -> text.append("- ").append(note).append('\n'));
+        answer.notes().forEach(note -> text.append("- ").append(note).append('\n'));
         return text.toString();
-    }
-
-    /** Returns the node of an endpoint, or its cluster if the endpoint is remote. */
-    static String location(JsonFieldReader endpoint) {
-        var cluster = endpoint.text("cluster");
-        return cluster.isEmpty() ? endpoint.text("node") : "cluster " + cluster;
     }
 
     private static String describeRule(String word) {

@@ -140,7 +140,7 @@ public final class SupportBundleCommand implements Callable<Integer> {
                         settings.all()
                                 .root()
                                 .render(ConfigRenderOptions.concise().setFormatted(true)));
-        Map.of("status.json", "status", "checks.json", "checks", "metrics.txt", "metrics")
+        Map.of("status.json", "status", "checks.json", "GET /v1/checks", "metrics.txt", "metrics")
                 .forEach((file, line) ->
                         sources.put(
                                 file,

@@ -5,7 +5,6 @@ package io.selvedge.cli.node;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
 import java.io.IOException;
-import java.util.LinkedHashMap;
 import java.util.Properties;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -19,15 +18,16 @@ import picocli.CommandLine.Spec;
         description = "Show the Selvedge and Java versions.",
         footer = "  selvedge version -o json")
 public final class VersionCommand implements Callable<Integer> {
+    /** The versions of Selvedge and of Java, from {@code selvedge version}. */
+    record Output(String version, String java) {}
+
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Mixin private OutputOption output = new OutputOption();
 
     @Override
     public Integer call() throws IOException {
-        var facts = new LinkedHashMap<String, String>();
-        facts.put("version", version());
-        facts.put("java", Runtime.version().toString());
+        var facts = new Output(version(), Runtime.version().toString());
         var line = line();
         output.print(spec.commandLine().getOut(), () -> line, () -> facts);
         return ExitCode.DONE.code();

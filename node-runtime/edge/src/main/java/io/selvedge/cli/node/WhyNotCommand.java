@@ -5,13 +5,15 @@ package io.selvedge.cli.node;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
-import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.NamespaceOption;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.WaitNotice;
+import io.selvedge.json.Json;
 import io.selvedge.node.diagnostics.ConnectionTarget;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.node.diagnostics.ExplainReply;
+import io.selvedge.node.diagnostics.PolicyCheck;
 import java.io.IOException;
-import java.util.LinkedHashMap;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -84,12 +86,10 @@ public final class WhyNotCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
 
-        var parameters = new LinkedHashMap<String, String>();
-        parameters.put("from", namespace.qualify(from));
-        parameters.put("to", target());
-        JsonFieldReader answer;
+        var request = new DiagnosticsRequest.Explain(namespace.qualify(from), target(), null);
+        ExplainReply answer;
         try (var _ = WaitNotice.start("waiting for the nodes to respond")) {
-            answer = new JsonFieldReader(api.query("explain", parameters));
+            answer = api.query(request, ExplainReply.class);
         }
         output.print(
                 spec.commandLine().getOut(),
@@ -97,7 +97,7 @@ public final class WhyNotCommand implements Callable<Integer> {
                         explain
                                 ? PathText.allLinks(withNodeNames(answer))
                                 : PathText.verdict(withNodeNames(answer)),
-                answer::fields);
+                () -> answer);
         return code(answer).code();
     }
 
@@ -121,13 +121,13 @@ public final class WhyNotCommand implements Callable<Integer> {
      * Returns the exit code for a response. If a node did not respond, the result is unknown and
      * the command does not report success.
      */
-    private static ExitCode code(JsonFieldReader answer) {
-        if (answer.object("broken") != null) {
+    private static ExitCode code(ExplainReply answer) {
+        if (answer.broken() != null) {
             return ExitCode.FAILED;
         }
-        var policy = answer.object("policy");
-        return PathText.isComplete(answer)
-                        && (policy == null || !policy.text("verdict").equals("unknown"))
+        var policy = answer.policy();
+        return answer.isComplete()
+                        && (policy == null || policy.verdict() != PolicyCheck.Outcome.UNKNOWN)
                 ? ExitCode.DONE
                 : ExitCode.UNREACHABLE;
     }
@@ -136,10 +136,11 @@ public final class WhyNotCommand implements Callable<Integer> {
      * Returns the response with the internal identifiers (subjects) of the two nodes replaced by
      * their names.
      */
-    private static JsonFieldReader withNodeNames(JsonFieldReader answer) {
-        var subjects = answer.texts("subjects");
-        return answer.mapStrings(text ->
-                text.replace(subjects.getFirst(), answer.text("from"))
-                        .replace(subjects.getLast(), answer.text("to")));
+    private static ExplainReply withNodeNames(ExplainReply answer) {
+        var json =
+                Json.write(answer)
+                        .replace(answer.subjects().getFirst(), answer.from())
+                        .replace(answer.subjects().getLast(), answer.to());
+        return Json.read(json, ExplainReply.class);
     }
 }

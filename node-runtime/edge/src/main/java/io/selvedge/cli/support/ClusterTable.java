@@ -2,19 +2,24 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.support;
 
+import io.selvedge.explain.RemoteClusterStatus;
+import io.selvedge.json.Json;
+import io.selvedge.model.EnumNames;
+import io.selvedge.node.diagnostics.ClustersReply;
+import io.selvedge.node.diagnostics.RemoteClusterReport;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Formats the field {@code clusters} of a response, which describes the remote clusters. */
-public record ClusterTable(List<JsonFieldReader> clusters) {
+/** Formats the remote clusters of a reply. */
+public record ClusterTable(List<RemoteClusterReport> clusters) {
 
     public static ClusterTable of(JsonFieldReader response) {
-        return new ClusterTable(response.objects("clusters"));
+        return new ClusterTable(Json.fromTree(response.fields(), ClustersReply.class).clusters());
     }
 
     /** Returns whether some cluster should be reachable but is not. */
     public boolean hasFailure() {
-        return clusters.stream().anyMatch(cluster -> cluster.flag("failed"));
+        return clusters.stream().anyMatch(cluster -> cluster.failed());
     }
 
     /** Returns the table after an empty line, or an empty string if there are no clusters. */
@@ -22,10 +27,10 @@ public record ClusterTable(List<JsonFieldReader> clusters) {
         var table = new TextTable("CLUSTER", "STATE", "PATH", "SINCE", "DATA");
         clusters.forEach(cluster ->
                 table.row(
-                        cluster.text("name"),
+                        cluster.name(),
                         state(cluster),
                         path(cluster),
-                        cluster.time("since"),
+                        Terminal.time(cluster.since()),
                         data(cluster)));
         return clusters.isEmpty()
                 ? ""
@@ -34,36 +39,29 @@ public record ClusterTable(List<JsonFieldReader> clusters) {
 
     /** Returns the table of translated pod CIDRs after an empty line, or an empty string. */
     private String translations() {
-        var prefixes =
-                clusters.stream().flatMap(each -> each.objects("translations").stream()).toList();
+        var prefixes = clusters.stream().flatMap(each -> each.translations().stream()).toList();
         var table = new TextTable("PODS OF", "POD CIDR", "REACHED FROM", "AT");
         prefixes.forEach(each ->
                 table.row(
-                        each.text("cluster"),
-                        each.text("podCIDR"),
-                        each.text("from"),
-                        each.text("reachedAt")));
+                        each.cluster(),
+                        each.podCIDR().toString(),
+                        each.from(),
+                        each.reachedAt().toString()));
         return prefixes.isEmpty() ? "" : "\n" + table.toCompactString();
     }
 
     private String edgeTable() {
-        var edges = clusters.stream().flatMap(each -> each.objects("edges").stream()).toList();
+        var edges = clusters.stream().flatMap(each -> each.edges().stream()).toList();
         var table = new TextTable("EDGE", "REMOTE EDGE", "PATH", "REASON");
-        edges.forEach(edge ->
-                table.row(
-                        edge.text("node"),
-                        edge.text("peer"),
-                        edge.text("path"),
-                        edge.text("reason")));
+        edges.forEach(edge -> table.row(edge.node(), edge.peer(), edge.path(), edge.reason()));
         return edges.isEmpty() ? "" : "\n" + table.toCompactString();
     }
 
     /** Returns a line for each problem. Errors start with '!', and warnings with '-'. */
     public String findings() {
         return clusters.stream()
-                .filter(cluster -> !cluster.text("problem").isEmpty())
-                .map(cluster ->
-                        "%s %s\n".formatted(cluster.flag("failed") ? "!" : "-", finding(cluster)))
+                .filter(cluster -> cluster.problem() != null)
+                .map(cluster -> "%s %s\n".formatted(cluster.failed() ? "!" : "-", finding(cluster)))
                 .collect(Collectors.joining());
     }
 
@@ -75,34 +73,33 @@ public record ClusterTable(List<JsonFieldReader> clusters) {
     /**
      * Returns the state of the path for a cluster that has joined, and otherwise its membership.
      */
-    public static String state(JsonFieldReader cluster) {
-        var membership = cluster.text("membership");
-        return membership.isEmpty() || membership.equals("joined")
-                ? cluster.text("state")
-                : membership;
+    public static String state(RemoteClusterReport cluster) {
+        return cluster.membership() == RemoteClusterStatus.Membership.JOINED
+                ? cluster.state()
+                : EnumNames.lower(cluster.membership());
     }
 
-    private static String finding(JsonFieldReader cluster) {
-        return "cluster %s: %s".formatted(cluster.text("name"), cluster.text("problem"));
+    private static String finding(RemoteClusterReport cluster) {
+        return "cluster %s: %s".formatted(cluster.name(), cluster.problem());
     }
 
-    private static String path(JsonFieldReader cluster) {
-        var via = cluster.text("via");
+    private static String path(RemoteClusterReport cluster) {
+        var via = cluster.via();
         return switch (state(cluster)) {
             case "direct", "relayed" ->
-                    "to " + cluster.text("connector") + (via.isEmpty() ? "" : " through " + via);
+                    "to " + cluster.connector() + (via == null ? "" : " through " + via);
             case "unused" -> "no shared Community";
             default -> "none";
         };
     }
 
-    private static String data(JsonFieldReader cluster) {
+    private static String data(RemoteClusterReport cluster) {
         return switch (state(cluster)) {
             case "direct", "relayed" -> "current";
             case "down" ->
-                    cluster.text("dataAgeSeconds").isEmpty()
+                    cluster.dataAgeSeconds() == null
                             ? "age unknown"
-                            : age(cluster.number("dataAgeSeconds")) + " old";
+                            : age(cluster.dataAgeSeconds()) + " old";
             default -> "";
         };
     }

@@ -2,23 +2,27 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.support;
 
+import io.selvedge.json.Json;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.node.diagnostics.RequestUri;
 import java.io.IOException;
 import java.util.Map;
-import java.util.SequencedMap;
 
 /**
  * The interface through which CLI commands query a node, either on this host or over the network.
  */
 public interface FabricQueryClient {
     /**
-     * Sends a query that every node supports.
+     * Sends a request and returns the body of the response as a JSON tree.
      *
-     * @param name the name of the query, which is the last segment of its API path
-     * @param parameters the query parameters, in the order that the node's socket protocol expects
-     * @return the fields of the response body
-     * @throws CommandException if the query fails
+     * @throws CommandException if the request fails
      */
-    Map<?, ?> query(String name, SequencedMap<String, String> parameters) throws IOException;
+    Map<?, ?> get(RequestUri uri) throws IOException;
+
+    /** Sends a request that every node supports, and returns its reply. */
+    default <R> R query(DiagnosticsRequest request, Class<R> reply) throws IOException {
+        return Json.fromTree(get(request.uri()), reply);
+    }
 
     /**
      * Returns the body of a response with HTTP status 200.

@@ -2,8 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.support;
 
+import io.selvedge.node.diagnostics.PolicySummary;
 import java.time.Duration;
-import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -12,20 +14,18 @@ public final class PolicyStatusTable {
     private PolicyStatusTable() {}
 
     /** Returns whether a node has policies, or has pods that are affected without policies. */
-    public static boolean isRelevant(JsonFieldReader node) {
-        var policy = node.object("networkPolicy");
-        return policy != null
-                && (policy.number("policies") > 0
-                        || Set.of("closed", "failed").contains(policy.text("state")));
+    public static boolean isRelevant(PolicySummary policy) {
+        return (policy.policies() != null && policy.policies() > 0)
+                || Set.of("closed", "failed").contains(policy.state());
     }
 
     /**
      * Returns an empty line and a row for each node whose pods Selvedge attaches, followed by the
      * reasons why nodes do not enforce. Returns an empty string if there is no such node.
      *
-     * @param nodes JSON objects with the fields "node" and "networkPolicy"
+     * @param nodes the summary of each node, by name
      */
-    public static String of(List<JsonFieldReader> nodes) {
+    public static String of(Map<String, PolicySummary> nodes) {
         var table =
                 new TextTable(
                         "NODE",
@@ -36,23 +36,21 @@ public final class PolicyStatusTable {
                         "ISOLATED PODS",
                         "CLOSED PODS");
         var reasons = new TreeSet<String>();
-        for (var node : nodes) {
-            var policy = node.object("networkPolicy");
-            if (policy == null || policy.text("state").equals("no-pods")) {
+        for (var node : nodes.entrySet()) {
+            var policy = node.getValue();
+            if (policy.state().equals("no-pods")) {
                 continue;
             }
             table.row(
-                    node.text("node"),
-                    policy.text("state"),
-                    policy.text("policies"),
-                    policy.text("ageSeconds").isEmpty()
-                            ? ""
-                            : age(Duration.ofSeconds(policy.number("ageSeconds"))),
-                    policy.time("offlineSince"),
-                    policy.text("isolatedPods"),
-                    policy.list("closedPods"));
-            if (!policy.text("state").equals("enforcing")) {
-                reasons.add(policy.text("state") + ": " + policy.text("message") + "\n");
+                    node.getKey(),
+                    policy.state(),
+                    Objects.toString(policy.policies(), ""),
+                    policy.ageSeconds() == null ? "" : age(Duration.ofSeconds(policy.ageSeconds())),
+                    Terminal.time(policy.offlineSince()),
+                    Integer.toString(policy.isolatedPods()),
+                    String.join(",", policy.closedPods()));
+            if (!policy.state().equals("enforcing")) {
+                reasons.add(policy.state() + ": " + policy.message() + "\n");
             }
         }
         var text = table.toCompactString();

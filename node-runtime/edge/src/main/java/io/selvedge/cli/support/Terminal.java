@@ -2,15 +2,23 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.support;
 
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.TimeZone;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The width of the user's terminal, which the launcher passes as the system property {@code
  * selvedge.columns}. Output to a pipe or a file has no width limit.
  */
 public final class Terminal {
+    private static final DateTimeFormatter TIME_FORMAT =
+            DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss");
+
     /** The width of output that does not go to a terminal. */
     static final int UNLIMITED = Integer.MAX_VALUE;
 
@@ -86,5 +94,16 @@ public final class Terminal {
             }
         }
         return text.toString();
+    }
+
+    /** Formats a time in the local time zone, and returns an empty string for null. */
+    public static String time(@Nullable Instant instant) {
+        if (instant == null) {
+            return "";
+        }
+        // Avoid ZoneId: looking up its rules searches every jar, which takes a fifth of a command's
+        // run time.
+        int offset = TimeZone.getDefault().getOffset(instant.toEpochMilli()) / 1_000;
+        return TIME_FORMAT.format(instant.atOffset(ZoneOffset.ofTotalSeconds(offset)));
     }
 }

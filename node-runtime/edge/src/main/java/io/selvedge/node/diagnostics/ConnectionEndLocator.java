@@ -9,7 +9,6 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
-import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
 import io.selvedge.node.status.PolicyState;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;

@@ -107,27 +107,16 @@ public final class DiagnosticsService {
                 throws IOException;
     }
 
-    /** Thrown when a diagnostic query fails. Has an HTTP status code and a message for the user. */
-    static final class QueryException extends RuntimeException {
-        private static final long serialVersionUID = 1;
-        private final int status;
-
-        QueryException(int status, String message) {
-            super(message);
-            this.status = status;
-        }
-    }
-
     /**
-     * Answers a diagnostic request from the node's socket, given as the words of the request line.
-     * Returns the JSON response, or null if the line is not a diagnostic request.
+     * Answers a request URI from the node's socket with JSON, or returns null if it is not a
+     * diagnostic request.
      */
-    public @Nullable String answer(List<String> words) {
+    public @Nullable String answer(String uri) {
         DiagnosticsRequest request;
         try {
-            request = DiagnosticsRequest.parse(words);
+            request = DiagnosticsRequest.parse(RequestUri.parse(uri));
         } catch (IllegalArgumentException invalid) {
-            return answer(400, Map.of("problem", String.valueOf(invalid.getMessage())));
+            return Json.write(ApiResponse.problem(400, invalid.getMessage()));
         }
         return request == null ? null : answer(request);
     }
@@ -137,28 +126,28 @@ public final class DiagnosticsService {
         try {
             var state = state();
             var pods = new PodDirectory(statusRegistry, state);
-            var body =
+            Object body =
                     switch (request) {
                         case Explain(var from, var to, var within) ->
                                 connections.explain(state, from, to, new QueryDeadline(within));
                         case Checks(var within) -> checks(state, new QueryDeadline(within));
                         case Clusters() ->
-                                Map.of("clusters", RemoteClusterReport.ofFabric(statusRegistry));
+                                new ClustersReply(RemoteClusterReport.ofFabric(statusRegistry));
                         case Convergence() -> convergence(state);
-                        case DiagnosticsRequest.Pods() -> pods.fields();
+                        case DiagnosticsRequest.Pods() -> pods.list();
                         case DiagnosticsRequest.ServiceImports() ->
                                 ImportDiagnostics.list(statusRegistry.serviceState().inputs());
                         case Service(var name, var from) -> queryRouter.service(state, name, from);
                         case Resolve(var name, var type, var from) ->
-                                queryRouter.resolve(state, name, type, from);
+                                queryRouter.resolve(state, new Lookup(name, type), from);
                         case Queries(var from) ->
                                 new DnsDiagnostics(statusRegistry, state.view()).queries(from);
                         case Ping(var from, var to, var count) ->
                                 pings.ping(state, pods.nodeOf(from), pods.addressOf(to), count);
                     };
-            return answer(200, body);
+            return Json.write(ApiResponse.ok(body));
         } catch (QueryException problem) {
-            return answer(problem.status, Map.of("problem", String.valueOf(problem.getMessage())));
+            return Json.write(ApiResponse.problem(problem.status(), problem.getMessage()));
         }
     }
 
@@ -186,13 +175,18 @@ public final class DiagnosticsService {
         if (request == null) {
             return "";
         }
+        try {
+            return answerRemote(state, senderNode, request);
+        } catch (QueryException failed) {
+            return Json.write(Map.of("error", String.valueOf(failed.getMessage())));
+        }
+    }
+
+    private String answerRemote(ViewAndPlan state, Subject senderNode, PeerRequest request) {
         var self = state.plan().self();
         return switch (request) {
             case Path(var to) ->
-                    to.equals(self.toString())
-                            ? ""
-                            : Json.write(
-                                    pairs.explainLocally(state, to).withoutTranslation().fields());
+                    to.equals(self.toString()) ? "" : Json.write(pairs.explainLocally(state, to));
             case Check(var revision) ->
                     Json.write(
                             NodeCheckResult.local(
@@ -201,17 +195,14 @@ public final class DiagnosticsService {
             case FlightRecord() ->
                     FlightRecordWriter.answer(
                             statusRegistry.flightRecorder().of(name(state, senderNode)));
-            case Endpoints(var service) ->
-                    Json.write(ServiceDiagnostics.local(statusRegistry, state.view(), service));
-            case Lookup(var name, var type) ->
-                    Json.write(queryRouter.resolveLocally(state, name, type));
+            case Endpoints endpoints -> Json.write(queryRouter.serviceLocally(state, endpoints));
+            case Lookup lookup -> Json.write(queryRouter.resolveLocally(state, lookup));
             case Echo echo -> Json.write(pings.echo(state, echo));
             case PeerRequest.Connect connect -> Json.write(pings.connect(state, connect));
             case PeerRequest.Policy policy ->
                     Json.write(
                             new LocalPolicyExplainer(state, statusRegistry.policyState())
-                                    .explain(policy)
-                                    .fields(policy.direction(), name(state, self)));
+                                    .explain(policy));
         };
     }
 
@@ -277,7 +268,7 @@ public final class DiagnosticsService {
     }
 
     /** Lists the nodes that have not applied all records that they should receive. */
-    private Map<String, Object> convergence(ViewAndPlan state) {
+    private ConvergenceReply convergence(ViewAndPlan state) {
         var results =
                 remoteNodes.queryAll(
                         state,
@@ -293,7 +284,7 @@ public final class DiagnosticsService {
                                 "the node has not received or applied the latest records"));
             }
         }
-        return Map.of("nodes", results.size(), "outdated", outdated);
+        return new ConvergenceReply(results.size(), outdated);
     }
 
     private CompletionStage<NodeCheckResult> check(
@@ -307,7 +298,8 @@ public final class DiagnosticsService {
                         state,
                         node,
                         new Check(revision),
-                        reply -> NodeCheckResult.of(name, reply),
+                        Map.class,
+                        reply -> NodeCheckResult.of(name, new UntrustedReply(reply)),
                         why -> NodeCheckResult.unresponsive(name, name + " " + why));
     }
 
@@ -336,12 +328,5 @@ public final class DiagnosticsService {
 
     static NodeGrant grant(ViewAndPlan state, Subject node) {
         return Objects.requireNonNull(state.view().grant(node)).payload();
-    }
-
-    private static String answer(int status, Map<String, ? extends @Nullable Object> body) {
-        var answer = new LinkedHashMap<String, Object>();
-        answer.put("status", status);
-        answer.put("body", body);
-        return Json.write(answer);
     }
 }

@@ -20,26 +20,19 @@ import io.selvedge.plan.service.DnsRankedEndpoint;
 import io.selvedge.plan.service.EndpointSelector;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
-/**
- * Answers diagnostic queries about a node's DNS server, in the formats of {@code
- * resolve.schema.json} and {@code queries.schema.json}.
- */
+/** Answers diagnostic queries about a node's DNS server. */
 record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
     /** The maximum number of records and of endpoints in a response, which bounds its size. */
     private static final int MAX_ENTRIES = 60;
 
     private static final long TIMEOUT_SECONDS = 5;
-    private static final String POD_ERROR = "podError";
 
     /**
      * The {@code ndots} setting of a pod's resolver. For a name with fewer dots, the search path is
@@ -51,81 +44,43 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
      * Resolves a name as a pod in the namespace {@code default} would. An IP address is resolved to
      * its PTR record.
      */
-    Map<String, @Nullable Object> resolve(String name, String type) {
+    ResolveReply resolve(String node, String name, String type) {
         var running = running();
         var lookup = running.server().explain(searchQuestions(name, type, running.domain()));
         var podError = running.podCheck().get();
         var resolution = await(lookup);
         var records = resolution.sections().answers();
         var endpoints = resolution.endpoints();
-        var fields = new LinkedHashMap<String, @Nullable Object>();
-        fields.put("name", resolution.question().name().toString());
-        fields.put("type", DnsType.name(resolution.question().type()));
-        fields.put("rcode", resolution.sections().rcode().name());
-        fields.put("origin", resolution.origin().toString());
-        fields.put("rule", resolution.rule());
-        fields.put(
-                "records",
-                records.stream().limit(MAX_ENTRIES).map(DnsDiagnostics::record).toList());
-        fields.put("endpoints", endpoints.stream().limit(MAX_ENTRIES).map(this::endpoint).toList());
-        fields.put("more", Math.max(0, Math.max(records.size(), endpoints.size()) - MAX_ENTRIES));
-        fields.put("notes", notes(resolution));
-        if (podError != null) {
-            fields.put(POD_ERROR, podError);
-        }
-        return fields;
-    }
-
-    /**
-     * Copies the fields of a {@link #resolve} result from another node's reply, in sanitized form.
-     */
-    static Map<String, @Nullable Object> of(UntrustedReply reply) {
-        if (!reply.text("problem").isEmpty()) {
-            return Map.of("problem", "reports: " + reply.text("problem"));
-        }
-        var fields =
-                new LinkedHashMap<String, @Nullable Object>(
-                        reply.textsOf("name", "type", "rcode", "origin", "rule"));
-        fields.put(
-                "records",
-                reply.objects("records").stream()
-                        .map(each -> {
-                            var entry = each.textsOf("name", "type", "value");
-                            entry.put("ttl", each.number("ttl"));
-                            return entry;
-                        })
-                        .toList());
-        fields.put(
-                "endpoints",
-                reply.objects("endpoints").stream()
-                        .map(each ->
-                                each.textsOf("pod", "node", "cluster", "address", "verdict", "why"))
-                        .toList());
-        fields.put("more", reply.number("more"));
-        fields.put("notes", reply.texts("notes"));
-        if (!reply.text(POD_ERROR).isEmpty()) {
-            fields.put(POD_ERROR, reply.text(POD_ERROR));
-        }
-        return fields;
+        return new ResolveReply(
+                node,
+                resolution.question().name().toString(),
+                DnsType.name(resolution.question().type()),
+                resolution.sections().rcode().name(),
+                resolution.origin(),
+                resolution.rule(),
+                records.stream().limit(MAX_ENTRIES).map(DnsDiagnostics::record).toList(),
+                endpoints.stream().limit(MAX_ENTRIES).map(this::endpoint).toList(),
+                Math.max(0, Math.max(records.size(), endpoints.size()) - MAX_ENTRIES),
+                notes(resolution),
+                podError);
     }
 
     /** Returns the entries of the query log, starting at the given sequence number. */
-    Map<String, @Nullable Object> queries(long from) {
+    DnsLogReply queries(long from) {
         var entries = await(running().server().log(from));
-        return Map.of("queries", entries.stream().map(DnsDiagnostics::query).toList());
+        return new DnsLogReply(entries.stream().map(DnsDiagnostics::query).toList());
     }
 
-    private static Map<String, Object> query(QueryLog.Entry entry) {
+    private static DnsLogReply.Entry query(QueryLog.Entry entry) {
         var question = entry.question();
-        var fields = new LinkedHashMap<String, Object>();
-        fields.put("number", entry.number());
-        fields.put("client", entry.client().toString());
-        fields.put("protocol", entry.tcp() ? "TCP" : "UDP");
-        fields.put("name", question == null ? "" : question.name().toString());
-        fields.put("type", question == null ? "" : DnsType.name(question.type()));
-        fields.put("rcode", entry.rcode().name());
-        fields.put("origin", entry.origin().toString());
-        return fields;
+        return new DnsLogReply.Entry(
+                entry.number(),
+                entry.client(),
+                entry.tcp() ? "TCP" : "UDP",
+                question == null ? "" : question.name().toString(),
+                question == null ? "" : DnsType.name(question.type()),
+                entry.rcode().name(),
+                entry.origin());
     }
 
     static List<DnsQuestion> searchQuestions(String text, String type, DomainName domain) {
@@ -158,29 +113,32 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
                     .map(each -> new DnsQuestion(each, number))
                     .toList();
         } catch (IllegalArgumentException invalid) {
-            throw new DiagnosticsService.QueryException(400, String.valueOf(invalid.getMessage()));
+            throw new QueryException(400, String.valueOf(invalid.getMessage()));
         }
     }
 
-    private static Map<String, Object> record(ResourceRecord record) {
-        var fields = new LinkedHashMap<String, Object>();
-        fields.put("name", record.name().toString());
-        fields.put("type", DnsType.name(record.type()));
-        fields.put("value", record.value());
-        fields.put("ttl", record.ttl());
-        return fields;
+    private static ResolveReply.Answer record(ResourceRecord record) {
+        return new ResolveReply.Answer(
+                record.name().toString(),
+                DnsType.name(record.type()),
+                record.value(),
+                record.ttl());
     }
 
-    private Map<String, Object> endpoint(DnsRankedEndpoint listed) {
-        var fields = ServiceDiagnostics.identity(view, listed.candidate());
-        fields.put("address", listed.candidate().address().toString());
-        fields.put(
-                "verdict",
-                listed.verdict() == EndpointSelector.Verdict.CHOSEN && listed.isPublished()
-                        ? "included"
-                        : listed.isPublished() ? "fallback" : "excluded");
-        fields.put("why", reason(listed));
-        return fields;
+    private EndpointChoice endpoint(DnsRankedEndpoint listed) {
+        var verdict =
+                !listed.isPublished()
+                        ? "excluded"
+                        : listed.verdict() == EndpointSelector.Verdict.CHOSEN
+                                ? "included"
+                                : "fallback";
+        return EndpointChoice.of(
+                view,
+                listed.candidate(),
+                listed.candidate().address(),
+                verdict,
+                reason(listed),
+                null);
     }
 
     static String reason(DnsRankedEndpoint listed) {
@@ -238,10 +196,10 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
         return switch (statusRegistry.dnsState()) {
             case DnsServerState.Running running -> running;
             case DnsServerState.Starting _ ->
-                    throw new DiagnosticsService.QueryException(
+                    throw new QueryException(
                             503, "the node's DNS server has not started yet: try again shortly");
             case DnsServerState.Off _ ->
-                    throw new DiagnosticsService.QueryException(
+                    throw new QueryException(
                             404,
                             "the node has no DNS server: selvedge.node.dns is"
                                     + " disabled, or another CNI plugin manages its pods");
@@ -252,7 +210,7 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
         try {
             return answer.orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
         } catch (CompletionException failed) {
-            throw new DiagnosticsService.QueryException(
+            throw new QueryException(
                     503, "the node's DNS server did not respond: " + failed.getCause());
         }
     }

@@ -8,8 +8,8 @@ import static io.selvedge.node.diagnostics.ServiceDiagnostics.NOTES_MAX;
 
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.ExportedService;
-import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
+import io.selvedge.node.diagnostics.ServiceImportsReply.ServiceImport;
 import io.selvedge.plan.service.ClusterSetServicePlanner;
 import io.selvedge.plan.service.DnsRankedEndpoint;
 import io.selvedge.plan.service.EndpointSelector.Verdict;
@@ -24,7 +24,6 @@ import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -64,9 +63,9 @@ record ImportDiagnostics(
                 table.clusterSet(id));
     }
 
-    /** Returns a summary of each Service in {@code clusterset.local} as JSON fields. */
-    static Map<String, @Nullable Object> list(@Nullable ServiceDnsSnapshot inputs) {
-        var summaries = new ArrayList<Map<String, Object>>();
+    /** Returns a summary of each Service in {@code clusterset.local}. */
+    static ServiceImportsReply list(@Nullable ServiceDnsSnapshot inputs) {
+        var summaries = new ArrayList<ServiceImport>();
         if (inputs != null) {
             var imported = new ImportedServices(inputs.view(), inputs.exports());
             var ids = new TreeSet<>(imported.names());
@@ -79,27 +78,19 @@ record ImportDiagnostics(
                 }
             }
         }
-        var fields = new LinkedHashMap<String, @Nullable Object>();
-        fields.put("serviceimports", summaries);
-        return fields;
+        return new ServiceImportsReply(summaries);
     }
 
-    private static Map<String, Object> summary(ClusterSetService service, TrustedServices local) {
+    private static ServiceImport summary(ClusterSetService service, TrustedServices local) {
         var prefix = service.namespace() + "/";
         var derived = local.get(prefix + DerivedServiceNames.clusterSet(service.name()));
-        var addresses = service.addresses(derived == null ? null : derived.spec());
-        var fields = new LinkedHashMap<String, Object>();
-        fields.put("name", prefix + service.name());
-        fields.put("type", service.isHeadless() ? "Headless" : "ClusterSetIP");
-        fields.put("ips", addresses.stream().map(IpAddress::toString).toList());
-        fields.put(
-                "ports",
-                service.ports().stream().map(port -> port.port() + "/" + port.protocol()).toList());
-        fields.put("clusters", service.exporters().stream().map(Exporter::cluster).toList());
-        fields.put(
-                "conflicts",
+        return new ServiceImport(
+                prefix + service.name(),
+                service.isHeadless() ? "Headless" : "ClusterSetIP",
+                List.copyOf(service.addresses(derived == null ? null : derived.spec())),
+                service.ports().stream().map(port -> port.port() + "/" + port.protocol()).toList(),
+                service.exporters().stream().map(Exporter::cluster).toList(),
                 service.conflicts().stream().map(ClusterSetService.Conflict::reason).toList());
-        return fields;
     }
 
     boolean hasRemoteExporter() {
@@ -119,7 +110,7 @@ record ImportDiagnostics(
     }
 
     /** Adds the selection for each name, and the state and conflicts of the exporters. */
-    void addTo(List<Map<String, Object>> ports, List<String> notes) {
+    void addTo(List<ServiceReply.Port> ports, List<String> notes) {
         addExporters(notes);
         if (global != null) {
             var service = global.service();
@@ -145,7 +136,7 @@ record ImportDiagnostics(
     }
 
     private void addClusterSet(
-            ClusterSetServicePlanner planner, List<Map<String, Object>> ports, List<String> notes) {
+            ClusterSetServicePlanner planner, List<ServiceReply.Port> ports, List<String> notes) {
         var service = planner.service();
         var name = "%s.%s.svc.clusterset.local".formatted(service.name(), service.namespace());
         var derived = service.namespace() + "/" + DerivedServiceNames.clusterSet(service.name());
@@ -165,13 +156,14 @@ record ImportDiagnostics(
     }
 
     /** Adds the ports of a derived Service, and returns whether it has any on this node. */
-    private boolean addDerived(String name, String derived, List<Map<String, Object>> ports) {
+    private boolean addDerived(String name, String derived, List<ServiceReply.Port> ports) {
         var planner = table.planner(derived);
         var described =
                 ServiceDiagnostics.ports(view, planner == null ? List.of() : planner.selections());
-        for (var fields : described) {
-            fields.put("at", name + " at " + fields.get("at"));
-            ports.add(fields);
+        for (var each : described) {
+            ports.add(
+                    new ServiceReply.Port(
+                            name + " at " + each.at(), each.rule(), each.more(), each.endpoints()));
         }
         return !described.isEmpty();
     }
@@ -197,25 +189,26 @@ record ImportDiagnostics(
     }
 
     /** Describes the endpoints of a name for which this node has no service rules. */
-    private Map<String, Object> dnsName(String name, String rule, List<DnsRankedEndpoint> all) {
-        var endpoints = new ArrayList<Map<String, Object>>();
+    private ServiceReply.Port dnsName(String name, String rule, List<DnsRankedEndpoint> all) {
+        var endpoints = new ArrayList<EndpointChoice>();
         for (var each : all.subList(0, Math.min(all.size(), ENDPOINTS_MAX))) {
             var verdict =
                     !each.isWorking()
                             ? each.verdict()
                             : each.isPublished() ? Verdict.CHOSEN : Verdict.NOT_NEAREST;
-            var fields = ServiceDiagnostics.identity(view, each.candidate());
-            fields.put("address", each.candidate().address().toString());
-            fields.put("verdict", kebab(verdict));
-            fields.put("why", DnsDiagnostics.reason(each));
-            fields.put("since", "");
-            endpoints.add(fields);
+            endpoints.add(
+                    EndpointChoice.of(
+                            view,
+                            each.candidate(),
+                            each.candidate().address(),
+                            kebab(verdict),
+                            DnsDiagnostics.reason(each),
+                            null));
         }
-        var fields = new LinkedHashMap<String, Object>();
-        fields.put("at", name);
-        fields.put("rule", all.stream().anyMatch(DnsRankedEndpoint::isWorking) ? rule : "refused");
-        fields.put("more", all.size() - endpoints.size());
-        fields.put("endpoints", endpoints);
-        return fields;
+        return new ServiceReply.Port(
+                name,
+                all.stream().anyMatch(DnsRankedEndpoint::isWorking) ? rule : "refused",
+                all.size() - endpoints.size(),
+                endpoints);
     }
 }

@@ -5,6 +5,7 @@ package io.selvedge.node.diagnostics;
 import static io.selvedge.model.EnumNames.lower;
 
 import io.selvedge.explain.GrantDigest;
+import io.selvedge.json.Json;
 import io.selvedge.model.HealthChange;
 import io.selvedge.node.status.OwnHealth;
 import io.selvedge.node.status.StatusRegistry;
@@ -245,7 +246,9 @@ record NodeCheckResult(
                 reply.texts("warnings"),
                 null,
                 Verdict.of(reply),
-                PolicySummary.of(reply),
+                reply.fields().get("networkPolicy") instanceof Map<?, ?> policy
+                        ? Json.fromTree(policy, PolicySummary.class)
+                        : null,
                 reply.flag("tcpFallback"),
                 reply.count("roundTripMillis"),
                 reply.count("lossPercent"));
@@ -274,7 +277,7 @@ record NodeCheckResult(
         fields.put("errors", errors);
         fields.put("warnings", warnings);
         fields.put("problem", problem);
-        fields.put("networkPolicy", networkPolicy == null ? null : networkPolicy.fields());
+        fields.put("networkPolicy", networkPolicy);
         fields.put("tcpFallback", tcpFallback);
         fields.put("roundTripMillis", roundTripMillis);
         fields.put("lossPercent", lossPercent);

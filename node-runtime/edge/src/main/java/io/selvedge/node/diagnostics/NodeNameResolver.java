@@ -7,7 +7,6 @@ import io.selvedge.explain.RemoteTarget;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.DidYouMean;
 import io.selvedge.model.Subject;
-import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import java.util.Comparator;
 import java.util.Optional;

@@ -17,7 +17,6 @@ import io.selvedge.explain.RemoteTarget;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TransportProtocol;
-import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
@@ -25,9 +24,7 @@ import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.plan.policy.PortSpan;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -51,12 +48,11 @@ record NodePairDiagnostics(
     private static final Duration SHORT_ECHO_TIMEOUT = Duration.ofMillis(100);
 
     /**
-     * Explains both directions of the path between two nodes, in the format of {@code
-     * explain.schema.json}.
+     * Explains both directions of the path between two nodes.
      *
      * @param port the port to test if the destination is in another cluster, or null
      */
-    Map<String, @Nullable Object> explain(
+    ExplainReply explain(
             ViewAndPlan state,
             String from,
             String to,
@@ -134,7 +130,7 @@ record NodePairDiagnostics(
      *
      * @param inbound whether the user named the remote pods first
      */
-    private Map<String, @Nullable Object> explainRemote(
+    private ExplainReply explainRemote(
             ViewAndPlan state,
             Subject node,
             RemoteTarget target,
@@ -209,9 +205,9 @@ record NodePairDiagnostics(
                         state,
                         node,
                         new PeerRequest.Path(target.text()),
+                        PathExplanation.class,
                         reported ->
-                                PathExplanation.of(name, target.name(), reported)
-                                        .withTranslationOf(records),
+                                new PathExplanation(name, target.name(), reported.links(), null),
                         noResponse);
         return deadline.await(name, reply)
                 .orElseGet(() -> noResponse.apply("has not responded yet"));
@@ -303,19 +299,20 @@ record NodePairDiagnostics(
         };
     }
 
-    static Map<String, @Nullable Object> body(
+    static ExplainReply body(
             List<String> names,
             List<String> subjects,
             List<PathExplanation> directions,
             QueryDeadline deadline) {
-        var body = new LinkedHashMap<String, @Nullable Object>();
-        body.put("from", names.getFirst());
-        body.put("to", names.getLast());
-        body.put("subjects", subjects);
-        body.put("broken", PathExplanation.broken(directions));
-        body.put("paths", directions.stream().map(PathExplanation::fields).toList());
-        body.put("pending", deadline.pending());
-        return body;
+        return new ExplainReply(
+                names.getFirst(),
+                names.getLast(),
+                subjects,
+                PathExplanation.broken(directions),
+                directions,
+                deadline.pending(),
+                null,
+                null);
     }
 
     /**
@@ -398,7 +395,8 @@ record NodePairDiagnostics(
                         state,
                         from,
                         new PeerRequest.Path(target.toString()),
-                        reported -> PathExplanation.of(fromName, toName, reported),
+                        PathExplanation.class,
+                        reported -> new PathExplanation(fromName, toName, reported.links(), null),
                         noResponse);
     }
 

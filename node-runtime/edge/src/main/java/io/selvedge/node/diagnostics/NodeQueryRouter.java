@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import static io.selvedge.node.diagnostics.DiagnosticsService.name;
+
 import io.selvedge.dns.message.DomainName;
-import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
+import io.selvedge.node.diagnostics.PeerRequest.Endpoints;
+import io.selvedge.node.diagnostics.PeerRequest.Lookup;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,88 +21,60 @@ record NodeQueryRouter(
         RemoteNodeClient remoteNodes,
         NodeNameResolver nodeResolver) {
     /**
-     * Returns a node's endpoint selection for a service, in the format of {@code
-     * service.schema.json}. The local node is used unless {@code from} names another node or a pod.
+     * Returns the endpoints that the local node, or the node of {@code from}, selects for a
+     * Service.
      */
-    Map<String, @Nullable Object> service(ViewAndPlan state, String text, @Nullable String from) {
-        var service = ServiceDiagnostics.findService(statusRegistry.serviceState(), text);
-        var body = new LinkedHashMap<String, @Nullable Object>();
-        body.put("service", service);
-        body.putAll(
-                queryNode(
-                        state,
-                        from,
-                        new PeerRequest.Endpoints(service),
-                        () -> ServiceDiagnostics.local(statusRegistry, state.view(), service),
-                        ServiceDiagnostics::of));
-        return body;
-    }
-
-    /**
-     * Resolves a name on a node, in the format of {@code resolve.schema.json}. The local node is
-     * used unless {@code from} names another node or a pod.
-     */
-    Map<String, @Nullable Object> resolve(
-            ViewAndPlan state, String name, String type, @Nullable String from) {
-        var _ = DnsDiagnostics.searchQuestions(name, type, DomainName.ROOT);
+    ServiceReply service(ViewAndPlan state, String text, @Nullable String from) {
+        var request =
+                new Endpoints(ServiceDiagnostics.findService(statusRegistry.serviceState(), text));
         return queryNode(
-                state,
-                from,
-                new PeerRequest.Lookup(name, type),
-                () -> new DnsDiagnostics(statusRegistry, state.view()).resolve(name, type),
-                DnsDiagnostics::of);
+                state, from, request, ServiceReply.class, () -> serviceLocally(state, request));
     }
 
-    Map<String, @Nullable Object> resolveLocally(ViewAndPlan state, String name, String type) {
-        try {
-            return new DnsDiagnostics(statusRegistry, state.view()).resolve(name, type);
-        } catch (QueryException problem) {
-            return Map.of("problem", String.valueOf(problem.getMessage()));
-        }
+    ServiceReply serviceLocally(ViewAndPlan state, Endpoints request) {
+        return ServiceDiagnostics.local(
+                statusRegistry, state.view(), name(state, state.plan().self()), request.service());
+    }
+
+    /** Resolves a name on the local node, or on the node of {@code from}. */
+    ResolveReply resolve(ViewAndPlan state, Lookup request, @Nullable String from) {
+        var _ = DnsDiagnostics.searchQuestions(request.name(), request.type(), DomainName.ROOT);
+        return queryNode(
+                state, from, request, ResolveReply.class, () -> resolveLocally(state, request));
+    }
+
+    ResolveReply resolveLocally(ViewAndPlan state, Lookup request) {
+        return new DnsDiagnostics(statusRegistry, state.view())
+                .resolve(name(state, state.plan().self()), request.name(), request.type());
     }
 
     /**
      * Runs a query on the local node, or on the node that {@code from} names directly or through
-     * one of its pods. The result includes that node's name.
+     * one of its pods.
      */
-    private Map<String, @Nullable Object> queryNode(
+    private <R> R queryNode(
             ViewAndPlan state,
             @Nullable String from,
-            PeerRequest query,
-            Supplier<Map<String, @Nullable Object>> local,
-            Function<UntrustedReply, Map<String, @Nullable Object>> parser) {
+            PeerRequest request,
+            Class<R> type,
+            Supplier<R> local) {
         var self = state.plan().self();
-        var pods = new PodDirectory(statusRegistry, state);
-        var node = from == null ? self : nodeResolver.node(state, pods.nodeOf(from));
-        var name = DiagnosticsService.name(state, node);
-        if (!node.equals(self) && !DiagnosticsService.isCloud(state, self)) {
+        var node =
+                from == null
+                        ? self
+                        : nodeResolver.node(
+                                state, new PodDirectory(statusRegistry, state).nodeOf(from));
+        if (node.equals(self)) {
+            return local.get();
+        }
+        if (!DiagnosticsService.isCloud(state, self)) {
             throw new QueryException(
                     403,
-                    name
+                    name(state, node)
                             + " only accepts this query from cloud nodes: run the command on a cloud"
                             + " node, or on that node itself");
         }
-        var body = new LinkedHashMap<String, @Nullable Object>();
-        body.put("from", name);
-        body.putAll(
-                node.equals(self)
-                        ? local.get()
-                        : remoteNodes
-                                .query(
-                                        state,
-                                        node,
-                                        query,
-                                        parser,
-                                        reason ->
-                                                Map.<String, @Nullable Object>of(
-                                                        "problem",
-                                                        reason
-                                                                + "; the command still works on that node's own host"))
-                                .toCompletableFuture()
-                                .join());
-        if (body.get("problem") instanceof String reason) {
-            throw new QueryException(503, name + " " + reason);
-        }
-        return body;
+        return remoteNodes.await(
+                state, node, request, type, "; the command still works on that node's own host");
     }
 }

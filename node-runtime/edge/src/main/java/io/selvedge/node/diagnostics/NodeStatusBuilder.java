@@ -3,7 +3,6 @@
 package io.selvedge.node.diagnostics;
 
 import static io.selvedge.model.EnumNames.kebab;
-import static io.selvedge.model.EnumNames.lower;
 
 import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.driver.nft.DropCounters;
@@ -20,7 +19,6 @@ import io.selvedge.node.status.UplinkState;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
-import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.plan.PeerPlan;
@@ -31,7 +29,6 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -39,7 +36,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Builds a node's status as a JSON document in the format of {@code status.schema.json}. */
+/** Builds the {@link NodeStatus}. */
 public final class NodeStatusBuilder {
     /**
      * The approximate start time of the process, accurate to a second. Reading the JVM's exact
@@ -73,7 +70,7 @@ public final class NodeStatusBuilder {
     }
 
     public String json() {
-        return Json.write(document());
+        return Json.write(status());
     }
 
     /** Returns the Prometheus metrics for the same status data. */
@@ -103,54 +100,46 @@ public final class NodeStatusBuilder {
                         clusterManager == null ? Duration.ZERO : clusterManager.uptime()));
     }
 
-    private Map<String, @Nullable Object> document() {
+    private NodeStatus status() {
         var fabric = statusRegistry.replication();
         var grant = fabric.grant();
         var clusterManager = cluster.get();
-        var document = new LinkedHashMap<String, @Nullable Object>();
-        document.put("node", name);
-        document.put(
-                "roles",
-                grant == null
-                        ? List.of()
-                        : grant.roles().stream().map(role -> role.toString()).toList());
-        document.put("site", grant == null ? null : grant.site());
-        document.put("fabricAddress", grant == null ? null : grant.fabricAddress().toString());
-        var uptimes = new LinkedHashMap<String, Double>();
-        uptimes().forEach((part, uptime) -> uptimes.put(part, seconds(uptime)));
-        document.put("uptimeSeconds", uptimes);
-        document.put("members", clusterManager == null ? List.of() : members(clusterManager));
+        var uptimes = new TreeMap<String, Double>();
+        uptimes().forEach((part, uptime) -> uptimes.put(part, uptime.toMillis() / 1000.0));
         var digests = new LinkedHashMap<String, String>();
         fabric.digests().forEach((scope, digest) -> digests.put(scope.toString(), digest.hex()));
-        document.put("digests", digests);
-        document.put(
-                "tunnels",
-                statusRegistry.paths().peers().values().stream().map(this::tunnel).toList());
-        document.put("connectors", connectors());
-        document.put("clusters", RemoteClusterReport.ofNode(statusRegistry));
-        document.put("esp", esp.get().toString());
-        document.put(
-                "uplinks",
-                statusRegistry.uplinks().stream().map(NodeStatusBuilder::uplink).toList());
-        document.put("podAddresses", statusRegistry.podAddresses());
-        document.put("networkPolicy", networkPolicy());
-        document.put("operations", operations());
-        var refusals = new LinkedHashMap<String, Long>();
-        fabric.rejections().forEach((cause, count) -> refusals.put(kebab(cause), count));
-        document.put("rejections", refusals);
-        document.put("drops", drops());
-        document.put("outbox", outbox());
-        document.put("faults", statusRegistry.problems().faults());
-        document.put("inSync", fabric.inSync());
-        document.put("health", lower(statusRegistry.health()));
-        return document;
+        var rejections = new LinkedHashMap<String, Long>();
+        fabric.rejections().forEach((cause, count) -> rejections.put(kebab(cause), count));
+        return new NodeStatus(
+                name,
+                grant == null ? List.of() : List.copyOf(grant.roles()),
+                grant == null ? null : grant.site(),
+                grant == null ? null : grant.fabricAddress(),
+                uptimes,
+                clusterManager == null ? List.of() : clusterManager.members(),
+                digests,
+                statusRegistry.paths().peers().values().stream().map(this::tunnel).toList(),
+                connectors(),
+                RemoteClusterReport.ofNode(statusRegistry),
+                esp.get(),
+                statusRegistry.uplinks().stream().map(NodeStatusBuilder::uplink).toList(),
+                statusRegistry.podAddresses(),
+                PolicySummary.local(statusRegistry),
+                statusRegistry.policyLatencies().samples(),
+                ledger.entries(),
+                rejections,
+                drops(),
+                outbox(),
+                statusRegistry.problems().faults(),
+                fabric.inSync(),
+                statusRegistry.health());
     }
 
     /**
      * Returns the preferred and the active connectors of this node, or null if the node has no
      * choice of connectors.
      */
-    private @Nullable Map<String, List<String>> connectors() {
+    private NodeStatus.@Nullable Connectors connectors() {
         var state = statusRegistry.viewAndPlan();
         var settings = state == null ? null : state.view().settings();
         if (state == null
@@ -166,100 +155,46 @@ public final class NodeStatusBuilder {
                                 .flatMap(node -> Stream.ofNullable(state.plan().peers().get(node)))
                                 .map(PeerPlan::name)
                                 .toList();
-        return new TreeMap<>(
-                Map.of(
-                        "preferred",
-                        names.apply(
-                                ConnectorRanker.preferred(
-                                        self, settings.payload().connectors().keySet())),
-                        "active",
-                        names.apply(state.view().connectorsOf(self))));
+        return new NodeStatus.Connectors(
+                names.apply(
+                        ConnectorRanker.preferred(self, settings.payload().connectors().keySet())),
+                names.apply(state.view().connectorsOf(self)));
     }
 
-    private Map<String, @Nullable Object> networkPolicy() {
-        var state = statusRegistry.policyState();
-        var policy = PolicySummary.local(statusRegistry).fields();
-        policy.put("updating", state.policies().updating());
-        policy.put("pods", state.attachments().size());
-        var samples = statusRegistry.policyLatencies().samples();
-        policy.put(
-                "changes",
-                Map.of("count", samples.count(), "recentMicros", samples.recentMicros()));
-        return policy;
-    }
-
-    private static Map<String, @Nullable Object> uplink(UplinkState state) {
-        var uplink = new LinkedHashMap<String, @Nullable Object>();
+    private static NodeStatus.Uplink uplink(UplinkState state) {
         var budget = state.budget();
         var usage = state.usage();
-        uplink.put("device", state.device());
-        uplink.put("state", lower(state.use()));
-        uplink.put("address", Objects.toString(state.address(), null));
-        uplink.put("budgetBytes", budget == null ? null : budget.bytes());
-        uplink.put("usedBytes", usage == null ? null : usage.bytes());
-        uplink.put("renews", usage == null ? null : usage.since().plusMonths(1).toString());
-        return uplink;
+        return new NodeStatus.Uplink(
+                state.device(),
+                state.use(),
+                state.address(),
+                budget == null ? null : budget.bytes(),
+                usage == null ? null : usage.bytes(),
+                usage == null ? null : usage.since().plusMonths(1).toString());
     }
 
-    private static List<Map<String, Object>> members(AkkaClusterManager clusterManager) {
-        return clusterManager.members().stream()
-                .<Map<String, Object>>map(member ->
-                        Map.of(
-                                "address", member.address(),
-                                "status", member.status(),
-                                "dataCenter", member.dataCenter(),
-                                "reachable", member.reachable()))
-                .toList();
-    }
-
-    private static void health(Map<String, @Nullable Object> tunnel, @Nullable PeerHealth known) {
-        tunnel.put("health", lower(known == null ? PathHealth.UNKNOWN : known.health()));
-        tunnel.put(
-                "lastProbeSuccessSecondsAgo",
+    private NodeStatus.Tunnel tunnel(PeerPath path) {
+        long now = MonotonicClock.nowMillis();
+        var known = statusRegistry.tunnels().health().get(path.peer());
+        var fault = known == null ? null : known.fault();
+        var quality = known == null ? PathQuality.UNKNOWN : known.quality();
+        return new NodeStatus.Tunnel(
+                path.peer(),
+                path.state(),
+                path.type(),
+                path.details().relay(),
+                path.details().standby(),
+                path.details().tcp() ? "tcp" : "udp",
+                known == null ? PathHealth.UNKNOWN : known.health(),
                 known == null || known.lastReplyAt() == HealthProbeHistory.ProbeSummary.NEVER
                         ? null
-                        : (MonotonicClock.nowMillis() - known.lastReplyAt()) / 1000.0);
-        var path = known == null ? PathQuality.UNKNOWN : known.quality();
-        tunnel.put(
-                "roundTripMillis",
-                path.isMeasured() ? Math.round(10 * path.roundTripMillis()) / 10.0 : null);
-        tunnel.put("lossPercent", path.isMeasured() ? Math.round(100 * path.loss()) : null);
-        var fault = known == null ? null : known.fault();
-        tunnel.put(
-                "fault",
-                fault == null
-                        ? null
-                        : Map.of("step", lower(fault.step()), "message", fault.text()));
-    }
-
-    private Map<String, @Nullable Object> tunnel(PeerPath path) {
-        long age = MonotonicClock.nowMillis() - path.sinceMillis();
-        var tunnel = new LinkedHashMap<String, @Nullable Object>();
-        tunnel.put("peer", path.peer());
-        tunnel.put("state", lower(path.state()));
-        tunnel.put("path", lower(path.type()));
-        tunnel.put("relay", path.details().relay());
-        tunnel.put("standby", path.details().standby());
-        tunnel.put("transport", path.details().tcp() ? "tcp" : "udp");
-        health(tunnel, statusRegistry.tunnels().health().get(path.peer()));
-        tunnel.put("ikeIds", path.ikeIds());
-        tunnel.put("childIds", path.childIds());
-        tunnel.put("since", Instant.now().minusMillis(age).toString());
-        return tunnel;
-    }
-
-    private Map<String, Object> operations() {
-        var operations = new LinkedHashMap<String, Object>();
-        ledger.entries()
-                .forEach((driver, entry) -> {
-                    var counted = new LinkedHashMap<String, @Nullable Object>();
-                    counted.put("count", entry.count());
-                    counted.put("lastCause", entry.lastCause());
-                    var at = entry.lastAt();
-                    counted.put("lastAt", at == null ? null : at.toString());
-                    operations.put(driver, counted);
-                });
-        return operations;
+                        : Math.max(0, now - known.lastReplyAt()) / 1000.0,
+                quality.isMeasured() ? Math.round(10 * quality.roundTripMillis()) / 10.0 : null,
+                quality.isMeasured() ? Math.round(100 * quality.loss()) : null,
+                fault == null ? null : new NodeStatus.TunnelFault(fault.step(), fault.text()),
+                path.ikeIds(),
+                path.childIds(),
+                Instant.now().minusMillis(now - path.sinceMillis()));
     }
 
     private @Nullable Map<String, Long> drops() {
@@ -277,24 +212,18 @@ public final class NodeStatusBuilder {
         }
     }
 
-    private @Nullable Map<String, @Nullable Object> outbox() {
+    private NodeStatus.@Nullable PendingReports outbox() {
         var reports = statusRegistry.reports();
         var status = reports.outbox();
-        if (status == null) {
-            return null;
-        }
-        var outbox = new LinkedHashMap<String, @Nullable Object>();
-        outbox.put("depth", status.depth());
-        outbox.put("bytes", status.bytes());
-        outbox.put("oldest", status.oldest() == null ? null : status.oldest().toString());
-        outbox.put("epoch", status.epoch());
-        outbox.put("acknowledged", status.acknowledged());
-        outbox.put("dropped", status.dropped());
-        outbox.put("failure", reports.failure());
-        return outbox;
-    }
-
-    private static double seconds(Duration duration) {
-        return duration.toMillis() / 1000.0;
+        return status == null
+                ? null
+                : new NodeStatus.PendingReports(
+                        status.depth(),
+                        status.bytes(),
+                        status.oldest(),
+                        status.epoch(),
+                        status.acknowledged(),
+                        status.dropped(),
+                        reports.failure());
     }
 }

@@ -2,18 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import static io.selvedge.model.EnumNames.lower;
-
 import io.selvedge.explain.ConnectivityExplanation;
 import io.selvedge.explain.ConnectivityExplanation.Check;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.model.IpAddress;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
+import io.selvedge.node.diagnostics.ExplainReply.FailedCheck;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -25,33 +20,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param problem the reason why that node provided no explanation, or null if it did
  */
-record PathExplanation(String from, String to, List<CheckResult> links, @Nullable String problem) {
-    PathExplanation {
-        links = List.copyOf(links);
+public record PathExplanation(
+        String from, String to, List<CheckResult> links, @Nullable String problem) {
+    public PathExplanation {
+        links = links.stream().limit(Check.values().length).toList();
     }
 
     static PathExplanation of(ConnectivityExplanation explanation) {
         return new PathExplanation(explanation.from(), explanation.to(), explanation.links(), null);
-    }
-
-    /**
-     * Parses the explanation that another node reported.
-     *
-     * @throws IllegalArgumentException if the reply is not a valid explanation
-     */
-    static PathExplanation of(String from, String to, UntrustedReply reply) {
-        var links =
-                reply.objects("links").stream()
-                        .limit(Check.values().length)
-                        .map(link ->
-                                new CheckResult(
-                                        Check.valueOf(upper(link.text("link"))),
-                                        State.valueOf(upper(link.text("state"))),
-                                        link.text("message"),
-                                        link.texts("records"),
-                                        link.text("fix")))
-                        .toList();
-        return new PathExplanation(from, to, links, null);
     }
 
     /**
@@ -137,27 +113,6 @@ record PathExplanation(String from, String to, List<CheckResult> links, @Nullabl
                         : link);
     }
 
-    /**
-     * Returns a copy without the translation step, for the reply to another node. Earlier releases
-     * reject a reply with that step, and the querying node has the records from which it follows.
-     */
-    PathExplanation withoutTranslation() {
-        var others = links.stream().filter(link -> link.link() != Check.TRANSLATION).toList();
-        return new PathExplanation(from, to, others, problem);
-    }
-
-    /** Returns a copy with the translation step of other results, after a passed admission step. */
-    PathExplanation withTranslationOf(List<CheckResult> results) {
-        var all = new ArrayList<CheckResult>();
-        for (var link : withoutTranslation().links) {
-            all.add(link);
-            if (link.link() == Check.ADMISSION && !isBroken(link)) {
-                results.stream().filter(each -> each.link() == Check.TRANSLATION).forEach(all::add);
-            }
-        }
-        return new PathExplanation(from, to, all, problem);
-    }
-
     boolean lacksTunnel() {
         return links.stream().anyMatch(link -> link.link() == Check.PATH && isBroken(link));
     }
@@ -174,55 +129,26 @@ record PathExplanation(String from, String to, List<CheckResult> links, @Nullabl
         return new PathExplanation(from, to, links.stream().map(mapper).toList(), problem);
     }
 
-    Map<String, @Nullable Object> fields() {
-        var fields = new LinkedHashMap<String, @Nullable Object>();
-        fields.put("from", from);
-        fields.put("to", to);
-        fields.put("links", links.stream().map(PathExplanation::fields).toList());
-        fields.put("problem", problem);
-        return fields;
-    }
-
     /**
-     * Returns the JSON fields of the broken link that is the root cause of the others, or null if
-     * no link is broken.
+     * Returns the failed check that is the root cause of the others, or null if none has failed.
      */
-    static @Nullable Map<String, Object> broken(List<PathExplanation> directions) {
+    static @Nullable FailedCheck broken(List<PathExplanation> directions) {
         return directions.stream()
-                .flatMap(direction ->
-                        direction.links().stream()
+                .flatMap(path ->
+                        path.links.stream()
                                 .filter(PathExplanation::isBroken)
-                                .map(link -> new BrokenLink(direction, link)))
-                .min(Comparator.comparing(BrokenLink::link, ConnectivityExplanation.BY_CAUSE))
-                .map(BrokenLink::fields)
+                                .map(link -> Map.entry(link, path)))
+                .min(Map.Entry.comparingByKey(ConnectivityExplanation.BY_CAUSE))
+                .map(worst -> worst.getValue().failure(worst.getKey()))
                 .orElse(null);
     }
 
-    private record BrokenLink(PathExplanation reporter, CheckResult link) {
-        Map<String, Object> fields() {
-            var fields = new LinkedHashMap<String, Object>();
-            fields.put("from", reporter.from());
-            fields.put("to", reporter.to());
-            fields.putAll(PathExplanation.fields(link));
-            return fields;
-        }
+    private FailedCheck failure(CheckResult link) {
+        return new FailedCheck(
+                from, to, link.link(), link.state(), link.message(), link.records(), link.fix());
     }
 
     private static boolean isBroken(CheckResult reached) {
         return reached.state() == State.FAILED;
-    }
-
-    private static Map<String, Object> fields(CheckResult reached) {
-        var link = new LinkedHashMap<String, Object>();
-        link.put("link", lower(reached.link()));
-        link.put("state", lower(reached.state()));
-        link.put("message", reached.message());
-        link.put("records", reached.records());
-        link.put("fix", reached.fix());
-        return link;
-    }
-
-    private static String upper(String word) {
-        return word.toUpperCase(Locale.ROOT);
     }
 }

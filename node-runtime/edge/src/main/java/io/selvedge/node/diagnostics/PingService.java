@@ -8,22 +8,18 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
-import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
 import io.selvedge.node.diagnostics.PeerRequest.Echo;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.paths.PathEstimator;
 import io.selvedge.paths.PathQuality;
 import java.io.IOException;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,13 +27,9 @@ import org.jspecify.annotations.Nullable;
  * node if it is remote. Thread-safe.
  */
 final class PingService {
-    private static final String PROBLEM = "problem";
-    private static final String RESULT = "result";
 
     /** The least timeout of a port test, which allows for one SYN retransmission (RFC 6298). */
     private static final int PORT_TIMEOUT_MILLIS = 1_500;
-
-    private static final String MILLISECONDS = "milliseconds";
 
     /** The maximum number of pings with which a check confirms that its first ping was lost. */
     private static final int MAX_REPEATS = 10;
@@ -56,6 +48,12 @@ final class PingService {
 
     private record CheckKey(Subject from, IpAddress target) {}
 
+    /** The reply to an {@link Echo}. A negative time stands for a lost request. */
+    record EchoReply(List<Double> milliseconds) {}
+
+    /** The reply to a {@link PeerRequest.Connect}. */
+    record PortTestReply(PortTester.Result result) {}
+
     PingService(
             RemoteNodeClient remoteNodes,
             DiagnosticsService.EchoSender pods,
@@ -67,8 +65,8 @@ final class PingService {
         this.nodeResolver = nodeResolver;
     }
 
-    /** Runs a ping and returns the result in the format of {@code ping.schema.json}. */
-    Map<String, @Nullable Object> ping(ViewAndPlan state, String from, String to, int count) {
+    /** Runs a ping. */
+    PingReply ping(ViewAndPlan state, String from, String to, int count) {
         var one = nodeResolver.node(state, from);
         var other = nodeResolver.node(state, to);
         var self = state.plan().self();
@@ -81,16 +79,11 @@ final class PingService {
         }
         var named = ConnectivityExplainer.address(to);
         var target = named == null ? target(state, one, other) : named;
-        var reply = sendPings(state, one, new Echo(target, count));
-        if (!reply.text(PROBLEM).isEmpty()) {
-            throw new QueryException(503, reply.text(PROBLEM));
-        }
-        var body = new LinkedHashMap<String, @Nullable Object>();
-        body.put("from", DiagnosticsService.name(state, one));
-        body.put("to", DiagnosticsService.name(state, other));
-        body.put("address", target.toString());
-        body.put(MILLISECONDS, reply.numbers(MILLISECONDS));
-        return body;
+        return new PingReply(
+                DiagnosticsService.name(state, one),
+                DiagnosticsService.name(state, other),
+                target,
+                sendPings(state, one, new Echo(target, count)));
     }
 
     /**
@@ -134,45 +127,42 @@ final class PingService {
                                 .quality(DiagnosticsService.name(state, from))
                                 .attempts());
         for (var count : List.of(1, Math.clamp(attempts, 2, MAX_REPEATS))) {
-            var reply = sendPings(state, from, new Echo(target, count));
-            if (!reply.text(PROBLEM).isEmpty()) {
+            try {
+                if (sendPings(state, from, new Echo(target, count)).stream()
+                        .anyMatch(each -> each >= 0)) {
+                    return Optional.of(true);
+                }
+            } catch (QueryException notSent) {
                 return Optional.empty();
-            }
-            if (reply.numbers(MILLISECONDS).stream().anyMatch(each -> each >= 0)) {
-                return Optional.of(true);
             }
         }
         return Optional.of(false);
     }
 
-    /**
-     * Sends echo requests from the local node, and returns the round-trip times or a problem as
-     * JSON fields.
-     */
-    Map<String, Object> echo(ViewAndPlan state, Echo request) {
+    /** Sends echo requests from the local node. */
+    EchoReply echo(ViewAndPlan state, Echo request) {
         var own = DiagnosticsService.grant(state, state.plan().self());
         var address = request.to();
         if (ConnectivityExplainer.find(state.view(), address.toString()) == null
                 && cloud(state).pods().stream().noneMatch(pods -> pods.contains(address))
                 && state.view().clusterSet().remoteCidrs().stream()
                         .noneMatch(pods -> pods.contains(address))) {
-            return Map.of(
-                    PROBLEM,
+            throw new QueryException(
+                    503,
                     ("%s does not know a node or pod with the address %s: the two"
                                     + " nodes share no Community")
                             .formatted(own.name(), address));
         }
         try {
-            return Map.of(
-                    MILLISECONDS,
+            return new EchoReply(
                     pods.echo(
                             source(state, address),
                             address,
                             request.count(),
                             quality(state, address).timeoutMillis()));
         } catch (IOException failed) {
-            return Map.of(
-                    PROBLEM, own.name() + " failed to send the pings: " + failed.getMessage());
+            throw new QueryException(
+                    503, own.name() + " failed to send the pings: " + failed.getMessage());
         }
     }
 
@@ -189,25 +179,25 @@ final class PingService {
      */
     CompletionStage<Optional<PortTester.Result>> test(
             ViewAndPlan state, Subject from, PeerRequest.Connect request) {
-        Function<UntrustedReply, Optional<PortTester.Result>> parse =
-                reply ->
-                        Stream.of(PortTester.Result.values())
-                                .filter(each -> each.name().equals(reply.text(RESULT)))
-                                .findFirst();
         return from.equals(state.plan().self())
                 ? CompletableFuture.supplyAsync(
-                        () -> parse.apply(new UntrustedReply(connect(state, request))),
-                        work -> Thread.ofVirtual().name("port-test").start(work))
-                : remoteNodes.query(state, from, request, parse, _ -> Optional.empty());
+                                () -> Optional.of(connect(state, request).result()),
+                                work -> Thread.ofVirtual().name("port-test").start(work))
+                        .exceptionally(_ -> Optional.empty())
+                : remoteNodes.query(
+                        state,
+                        from,
+                        request,
+                        PortTestReply.class,
+                        reply -> Optional.of(reply.result()),
+                        _ -> Optional.empty());
     }
 
-    /**
-     * Tests a port of another cluster from the local node, and returns the result as JSON fields.
-     */
-    Map<String, Object> connect(ViewAndPlan state, PeerRequest.Connect request) {
+    /** Tests a port of another cluster from the local node. */
+    PortTestReply connect(ViewAndPlan state, PeerRequest.Connect request) {
         var to = request.to();
         if (state.view().clusterSet().remoteCidrs().stream().noneMatch(cidr -> cidr.contains(to))) {
-            return Map.of(PROBLEM, to + " is not in another cluster");
+            throw new QueryException(503, to + " is not in another cluster");
         }
         var path = quality(state, to);
         int timeout =
@@ -216,12 +206,10 @@ final class PingService {
                                 PathEstimator.MAX_MILLIS,
                                 PORT_TIMEOUT_MILLIS + path.exchangeMillis());
         try {
-            return Map.of(
-                    RESULT,
-                    ports.test(source(state, to), to, request.tcp(), request.port(), timeout)
-                            .name());
+            return new PortTestReply(
+                    ports.test(source(state, to), to, request.tcp(), request.port(), timeout));
         } catch (IOException failed) {
-            return Map.of(PROBLEM, String.valueOf(failed.getMessage()));
+            throw new QueryException(503, String.valueOf(failed.getMessage()));
         }
     }
 
@@ -234,24 +222,12 @@ final class PingService {
         return node == null ? status.link() : status.quality(DiagnosticsService.name(state, node));
     }
 
-    private UntrustedReply sendPings(ViewAndPlan state, Subject from, Echo request) {
-        return from.equals(state.plan().self())
-                ? new UntrustedReply(echo(state, request))
-                : remoteNodes
-                        .query(
-                                state,
-                                from,
-                                request,
-                                answer -> answer,
-                                reason ->
-                                        new UntrustedReply(
-                                                Map.of(
-                                                        PROBLEM,
-                                                        DiagnosticsService.name(state, from)
-                                                                + " "
-                                                                + reason)))
-                        .toCompletableFuture()
-                        .join();
+    private List<Double> sendPings(ViewAndPlan state, Subject from, Echo request) {
+        var reply =
+                from.equals(state.plan().self())
+                        ? echo(state, request)
+                        : remoteNodes.await(state, from, request, EchoReply.class, "");
+        return reply.milliseconds();
     }
 
     /**

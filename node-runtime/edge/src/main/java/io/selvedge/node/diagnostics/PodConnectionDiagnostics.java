@@ -7,13 +7,18 @@ import static io.selvedge.node.diagnostics.DiagnosticsService.isCloud;
 import static io.selvedge.node.diagnostics.DiagnosticsService.name;
 
 import io.selvedge.explain.ConnectivityExplainer;
+import io.selvedge.explain.ConnectivityExplanation.Check;
+import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.node.diagnostics.ConnectionEndLocator.Located;
-import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
+import io.selvedge.node.diagnostics.ExplainReply.Backends;
+import io.selvedge.node.diagnostics.ExplainReply.EndDecision;
+import io.selvedge.node.diagnostics.ExplainReply.FailedCheck;
+import io.selvedge.node.diagnostics.ExplainReply.PolicyDecision;
 import io.selvedge.node.diagnostics.PolicyCheck.Outcome;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
@@ -23,10 +28,7 @@ import io.selvedge.plan.policy.PortSpan;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -72,17 +74,6 @@ record PodConnectionDiagnostics(
         }
     }
 
-    /**
-     * The decisions about a connection.
-     *
-     * @param blocking the first check that blocks the connection, or null
-     */
-    private record Decided(
-            Connection connection,
-            Outcome verdict,
-            @Nullable PolicyCheck blocking,
-            Map<String, Object> fields) {}
-
     /** A check that was started, with the result to report if its node responds too late. */
     private record PendingCheck(
             Direction direction,
@@ -90,9 +81,7 @@ record PodConnectionDiagnostics(
             CompletionStage<PolicyCheck> result,
             PolicyCheck late) {}
 
-    /** Returns the explanation in the format of {@code explain.schema.json}. */
-    Map<String, @Nullable Object> explain(
-            ViewAndPlan state, String from, String to, QueryDeadline deadline) {
+    ExplainReply explain(ViewAndPlan state, String from, String to, QueryDeadline deadline) {
         var pods = new PodDirectory(statusRegistry, state);
         var given = parse(to);
         var target =
@@ -100,7 +89,7 @@ record PodConnectionDiagnostics(
         return explain(state, pods.complete(from), target, deadline);
     }
 
-    private Map<String, @Nullable Object> explain(
+    private ExplainReply explain(
             ViewAndPlan state, String from, ConnectionTarget target, QueryDeadline deadline) {
         var to = target.toString();
         if (!parse(from).port().isEmpty()) {
@@ -148,16 +137,16 @@ record PodConnectionDiagnostics(
                         server,
                         allPorts ? null : port(target, server),
                         null);
-        var pending = start(state, local, locator, connection, new HashMap<>());
+        var pending = start(state, local, locator, connection);
         var path = path(state, local, connection, deadline);
-        return body(path, decide(connection, pending, deadline), deadline);
+        return withPolicy(path, decide(connection, pending, deadline), null, deadline);
     }
 
     /**
      * Explains the connections to the backends of a Service, and the path to the first backend. The
      * backends that policies probably deny are checked first.
      */
-    private Map<String, @Nullable Object> explainService(
+    private ExplainReply explainService(
             ViewAndPlan state,
             LocalPolicyExplainer local,
             ConnectionEndLocator locator,
@@ -177,26 +166,23 @@ record PodConnectionDiagnostics(
                         .sorted(Comparator.comparing(each -> !each.isExpectedToFail()))
                         .limit(MAX_BACKENDS)
                         .toList();
-        var failures = new HashMap<Subject, CompletionStage<String>>();
-        var pending =
-                connections.stream()
-                        .map(each -> start(state, local, locator, each, failures))
-                        .toList();
+        var pending = connections.stream().map(each -> start(state, local, locator, each)).toList();
         // The path is checked while the nodes respond, so that their timeouts do not add up.
         var path = path(state, local, connections.getFirst(), deadline);
-        var results = new ArrayList<Decided>();
+        var results = new ArrayList<PolicyDecision>();
         for (int index = 0; index < connections.size(); index++) {
             results.add(decide(connections.get(index), pending.get(index), deadline));
         }
-        var worst = Collections.max(results, Comparator.comparing(Decided::verdict));
-        var fields = new LinkedHashMap<String, Object>();
-        fields.put("name", service.name());
-        fields.put("port", service.port().toString());
-        fields.put("backends", service.backends().size());
-        fields.put("policies", results.stream().map(Decided::fields).toList());
-        var body = body(path, worst, deadline);
-        body.put("service", fields);
-        return body;
+        var worst = Collections.max(results, Comparator.comparing(PolicyDecision::verdict));
+        return withPolicy(
+                path,
+                worst,
+                new Backends(
+                        service.name(),
+                        service.port().toString(),
+                        service.backends().size(),
+                        results),
+                deadline);
     }
 
     private static Connection connection(
@@ -240,47 +226,60 @@ record PodConnectionDiagnostics(
     }
 
     /** Waits for the checks of a connection and combines them. */
-    private static Decided decide(
+    private static PolicyDecision decide(
             Connection connection, List<PendingCheck> pending, QueryDeadline deadline) {
         var verdict = Outcome.ALLOWED;
-        PolicyCheck blocking = null;
-        var checks = new ArrayList<Map<String, @Nullable Object>>();
+        var checks = new ArrayList<EndDecision>();
         for (int index = 0; index < pending.size(); index++) {
             var each = pending.get(index);
             var check =
                     deadline.await(each.node(), each.result())
                             .orElse(each.late())
                             .withNote(connection.queries().get(index).note());
-            checks.add(check.fields(each.direction(), each.node()));
+            checks.add(check.at(each.direction(), each.node()));
             if (check.state().blocks()) {
                 verdict = Outcome.DENIED;
-                blocking = blocking == null ? check : blocking;
             } else if (check.state() != Outcome.UNENFORCED
                     && check.state().compareTo(verdict) > 0) {
                 verdict = check.state();
             }
         }
-        var fields = new LinkedHashMap<String, Object>();
-        fields.put("client", connection.client().name());
-        fields.put("server", connection.server().name());
-        fields.put("port", Objects.toString(connection.port(), ""));
-        fields.put("verdict", verdict.toString());
-        fields.put("checks", checks);
-        return new Decided(connection, verdict, blocking, fields);
+        return new PolicyDecision(
+                connection.client().name(),
+                connection.server().name(),
+                Objects.toString(connection.port(), ""),
+                verdict,
+                checks);
     }
 
-    private static Map<String, @Nullable Object> body(
-            Map<String, @Nullable Object> path, Decided decided, QueryDeadline deadline) {
-        var body = new LinkedHashMap<String, @Nullable Object>(path);
-        var blocking = decided.blocking();
-        if (blocking != null) {
-            var connection = decided.connection();
-            body.putIfAbsent(
-                    "broken", brokenLink(connection.client(), connection.server(), blocking));
+    private static ExplainReply withPolicy(
+            ExplainReply path,
+            PolicyDecision policy,
+            @Nullable Backends service,
+            QueryDeadline deadline) {
+        var broken = path.broken();
+        for (var check : policy.checks()) {
+            if (broken == null && check.state().blocks()) {
+                broken =
+                        new FailedCheck(
+                                policy.client(),
+                                policy.server(),
+                                Check.POLICY,
+                                State.FAILED,
+                                check.message(),
+                                List.of(),
+                                check.fix());
+            }
         }
-        body.put("policy", decided.fields());
-        body.put("pending", deadline.pending());
-        return body;
+        return new ExplainReply(
+                path.from(),
+                path.to(),
+                path.subjects(),
+                broken,
+                path.paths(),
+                deadline.pending(),
+                policy,
+                service);
     }
 
     private static ConnectionTarget parse(String text) {
@@ -320,10 +319,9 @@ record PodConnectionDiagnostics(
             ViewAndPlan state,
             LocalPolicyExplainer local,
             ConnectionEndLocator locator,
-            Connection connection,
-            Map<Subject, CompletionStage<String>> failures) {
+            Connection connection) {
         return connection.queries().stream()
-                .map(each -> start(state, local, locator, each, failures))
+                .map(each -> start(state, local, locator, each))
                 .toList();
     }
 
@@ -332,8 +330,7 @@ record PodConnectionDiagnostics(
             ViewAndPlan state,
             LocalPolicyExplainer local,
             ConnectionEndLocator locator,
-            EndQuery query,
-            Map<Subject, CompletionStage<String>> failures) {
+            EndQuery query) {
         var end = query.end();
         var request = query.request();
         var expected = query.expected();
@@ -356,7 +353,17 @@ record PodConnectionDiagnostics(
             return new PendingCheck(
                     request.direction(),
                     name,
-                    query(state, node, request, expected, failures),
+                    remoteNodes.query(
+                            state,
+                            node,
+                            request,
+                            PolicyCheck.class,
+                            reply -> reply,
+                            reason ->
+                                    expected.asExpected(
+                                            Outcome.UNKNOWN,
+                                            name + " " + reason,
+                                            "run the command on " + name)),
                     expected.asExpected(Outcome.UNKNOWN, name + " has not responded yet", ""));
         }
         return new PendingCheck(
@@ -384,47 +391,6 @@ record PodConnectionDiagnostics(
     }
 
     /**
-     * Queries the node of a pod. An earlier version ignores the query, and is recognized by its
-     * reply to a query that every version supports.
-     *
-     * @param failures for each node that was sent that second query, the reason why the node did
-     *     not reply, or an empty string if it replied
-     */
-    private CompletionStage<PolicyCheck> query(
-            ViewAndPlan state,
-            Subject node,
-            PeerRequest.Policy request,
-            PolicyCheck expected,
-            Map<Subject, CompletionStage<String>> failures) {
-        var name = name(state, node);
-        var path = new PeerRequest.Path(state.plan().self().toString());
-        var failure =
-                failures.computeIfAbsent(
-                        node, _ -> remoteNodes.query(state, node, path, _ -> "", reason -> reason));
-        var unanswered = failure.thenApply(reason -> unanswered(name, reason, expected));
-        return remoteNodes
-                .<CompletionStage<PolicyCheck>>query(
-                        state,
-                        node,
-                        request,
-                        reply -> CompletableFuture.completedStage(PolicyCheck.of(reply)),
-                        _ -> unanswered)
-                .thenCompose(result -> result);
-    }
-
-    private static PolicyCheck unanswered(String node, String reason, PolicyCheck expected) {
-        return reason.isEmpty()
-                ? expected.asExpected(
-                        Outcome.UNKNOWN,
-                        node
-                                + " responds only to other queries, so it probably runs an older"
-                                + " version that does not enforce network policies",
-                        "upgrade " + node)
-                : expected.asExpected(
-                        Outcome.UNKNOWN, node + " " + reason, "run the command on " + node);
-    }
-
-    /**
      * Returns the text by which {@link NodePairDiagnostics} finds an end, or null outside the
      * fabric. An address is pinged, so a pod that policies may isolate is replaced by its node.
      */
@@ -445,7 +411,7 @@ record PodConnectionDiagnostics(
         return nodeResolver.remote(state, address.toString()) == null ? null : address.toString();
     }
 
-    private Map<String, @Nullable Object> path(
+    private ExplainReply path(
             ViewAndPlan state,
             LocalPolicyExplainer local,
             Connection connection,
@@ -469,18 +435,5 @@ record PodConnectionDiagnostics(
                         new PathExplanation(names.getFirst(), names.getLast(), List.of(), null),
                         new PathExplanation(names.getLast(), names.getFirst(), List.of(), null)),
                 deadline);
-    }
-
-    private static Map<String, Object> brokenLink(
-            Located client, Located server, PolicyCheck check) {
-        var link = new LinkedHashMap<String, Object>();
-        link.put("from", client.name());
-        link.put("to", server.name());
-        link.put("link", "policy");
-        link.put("state", "failed");
-        link.put("message", check.message());
-        link.put("records", List.of());
-        link.put("fix", check.fix());
-        return link;
     }
 }

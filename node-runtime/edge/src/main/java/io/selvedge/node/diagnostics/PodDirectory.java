@@ -7,12 +7,10 @@ import io.selvedge.explain.PodAddressResolver;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.Subject;
-import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -33,17 +31,13 @@ record PodDirectory(StatusRegistry statusRegistry, ViewAndPlan state) {
      */
     private record KnownPod(String node, List<IpAddress> addresses) {}
 
-    /** Returns the name, node and addresses of all pods as JSON fields. */
-    Map<String, @Nullable Object> fields() {
-        var pods = new ArrayList<Map<String, Object>>();
+    /** Lists all pods that this node knows. */
+    PodsReply list() {
+        var pods = new ArrayList<PodsReply.Pod>();
         find(_ -> true)
-                .forEach((id, pod) -> {
-                    var addresses = pod.addresses().stream().map(IpAddress::toString).toList();
-                    pods.add(Map.of("name", id, "node", pod.node(), "addresses", addresses));
-                });
-        var fields = new LinkedHashMap<String, @Nullable Object>();
-        fields.put("pods", pods);
-        return fields;
+                .forEach((id, pod) ->
+                        pods.add(new PodsReply.Pod(id, pod.node(), List.copyOf(pod.addresses()))));
+        return new PodsReply(pods);
     }
 
     /**

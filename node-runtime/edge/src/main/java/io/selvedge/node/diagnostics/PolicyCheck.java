@@ -2,12 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.explain.PolicyDecisionText;
 import io.selvedge.model.NetworkPolicy.Direction;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param rule the index of the deciding rule, or null
  * @param ageSeconds the time since the policies were published, or null if none were evaluated
  */
-record PolicyCheck(
+public record PolicyCheck(
         Outcome state,
         String message,
         String fix,
@@ -30,7 +27,7 @@ record PolicyCheck(
     private static final int MAX_POLICIES = 10;
 
     /** The effect of the policies on a connection, from the least to the most severe. */
-    enum Outcome {
+    public enum Outcome {
         ALLOWED,
         UNENFORCED,
         /** Only some ports are allowed. This occurs only if no port was given. */
@@ -53,22 +50,6 @@ record PolicyCheck(
     /** Creates a result for which no policy was evaluated. */
     PolicyCheck(Outcome state, String message, String fix) {
         this(state, message, fix, "", List.of(), null, null);
-    }
-
-    /**
-     * Parses the reply of another node.
-     *
-     * @throws IllegalArgumentException if the reply has no valid state
-     */
-    static PolicyCheck of(UntrustedReply reply) {
-        return new PolicyCheck(
-                Outcome.valueOf(reply.text("state").toUpperCase(Locale.ROOT)),
-                reply.text("message"),
-                reply.text("fix"),
-                reply.text("tier"),
-                reply.texts("policies").stream().limit(MAX_POLICIES).toList(),
-                reply.count("rule"),
-                reply.count("ageSeconds"));
     }
 
     /** Returns a result that reports this decision only as the expected decision. */
@@ -95,18 +76,17 @@ record PolicyCheck(
         return new PolicyCheck(state, other, fix, tier, policies, rule, ageSeconds);
     }
 
-    /** Returns the fields of a check in {@code explain.schema.json}. */
-    Map<String, @Nullable Object> fields(Direction direction, String node) {
-        var fields = new LinkedHashMap<String, @Nullable Object>();
-        fields.put("direction", PolicyDecisionText.name(direction));
-        fields.put("node", node);
-        fields.put("state", state.toString());
-        fields.put("message", message);
-        fields.put("fix", fix);
-        fields.put("tier", tier);
-        fields.put("policies", policies);
-        fields.put("rule", rule);
-        fields.put("ageSeconds", ageSeconds);
-        return fields;
+    /** Returns this decision as that of one end of a connection. */
+    ExplainReply.EndDecision at(Direction direction, String node) {
+        return new ExplainReply.EndDecision(
+                direction,
+                node,
+                state,
+                message,
+                fix,
+                tier,
+                policies.stream().limit(MAX_POLICIES).toList(),
+                rule,
+                ageSeconds);
     }
 }

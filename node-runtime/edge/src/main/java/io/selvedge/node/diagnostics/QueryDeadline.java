@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -23,8 +22,9 @@ final class QueryDeadline {
     /**
      * Starts the deadline now. Without a timeout, only the timeouts of the single queries apply.
      */
-    QueryDeadline(@Nullable Duration timeout) {
-        this.nanos = timeout == null ? TimeUnit.DAYS.toNanos(1) : timeout.toNanos();
+    QueryDeadline(@Nullable Integer timeout) {
+        this.nanos =
+                timeout == null ? TimeUnit.DAYS.toNanos(1) : TimeUnit.MILLISECONDS.toNanos(timeout);
     }
 
     long nanosLeft() {

@@ -6,7 +6,7 @@ import static io.selvedge.model.EnumNames.lower;
 
 import io.selvedge.explain.RemoteClusterStatus;
 import io.selvedge.explain.TranslatedPrefix;
-import io.selvedge.model.Subject;
+import io.selvedge.model.IpAddress;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.paths.ClusterPath;
@@ -14,22 +14,60 @@ import io.selvedge.paths.RemoteEdgePath;
 import io.selvedge.replication.trust.RemoteEdges;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Describes the remote clusters for {@code status}, {@code doctor} and {@code topology}. */
-final class RemoteClusterReport {
+/**
+ * The state of a remote cluster, for {@code status}, {@code doctor} and {@code topology}.
+ *
+ * @param state {@code direct}, {@code relayed} by a connector of the host, {@code down}, or {@code
+ *     unused} if the clusters share no Community
+ * @param failed whether the cluster should be reachable but is not
+ * @param connector the remote connector that receives the traffic, or that last received it
+ * @param via the connector of this cluster or of the host that forwards this node's traffic
+ * @param since the last change between down and reachable
+ * @param dataAgeSeconds the time since contact was lost; 0 while the cluster is reachable, and null
+ *     if it was never reached
+ * @param problem the reason why the cluster is down or not trusted, with the fix
+ * @param translations the pod CIDRs of either cluster that the other reaches at translated
+ *     addresses
+ */
+public record RemoteClusterReport(
+        String name,
+        RemoteClusterStatus.Membership membership,
+        String state,
+        boolean failed,
+        @Nullable String connector,
+        @Nullable String via,
+        @Nullable Instant since,
+        @Nullable Long dataAgeSeconds,
+        @Nullable String problem,
+        List<TranslatedPrefix> translations,
+        List<Tunnel> tunnels,
+        List<EdgePath> edges) {
     /** The limit on the pairs of edges that a cloud node lists for one cluster. */
     private static final int MAX_EDGE_PATHS = 256;
 
-    private RemoteClusterReport() {}
+    /**
+     * A connector's tunnel to a connector of the cluster.
+     *
+     * @param state {@code healthy}, {@code unresponsive} or {@code down}
+     */
+    public record Tunnel(String connector, String state, @Nullable IpAddress address) {}
 
-    /** Returns the JSON fields of each cluster that this node should reach or does not trust. */
-    static List<Map<String, @Nullable Object>> ofNode(StatusRegistry statusRegistry) {
+    /**
+     * The path between two edges of different clusters. Only the edge itself reports the address
+     * and the reason.
+     *
+     * @param peer the remote edge, as CLUSTER.NODE
+     * @param path {@code direct}, or {@code relay} if the traffic needs the connectors
+     */
+    public record EdgePath(
+            String node, String peer, String path, @Nullable IpAddress address, String reason) {}
+
+    /** Returns each cluster that this node should reach or does not trust. */
+    static List<RemoteClusterReport> ofNode(StatusRegistry statusRegistry) {
         var state = statusRegistry.viewAndPlan();
         var paths = statusRegistry.clusters().paths();
         return state == null
@@ -37,12 +75,12 @@ final class RemoteClusterReport {
                 : RemoteClusterStatus.ofNode(state.view(), state.plan().self(), paths)
                         .values()
                         .stream()
-                        .map(each -> fields(state, each, paths.get(each.name())))
+                        .map(each -> of(state, each, paths.get(each.name())))
                         .toList();
     }
 
-    /** Returns the JSON fields of every remote cluster, or on an edge those of {@link #ofNode}. */
-    static List<Map<String, @Nullable Object>> ofFabric(StatusRegistry statusRegistry) {
+    /** Returns every remote cluster, or on an edge those of {@link #ofNode}. */
+    static List<RemoteClusterReport> ofFabric(StatusRegistry statusRegistry) {
         var state = statusRegistry.viewAndPlan();
         var paths = statusRegistry.clusters().paths();
         return state == null
@@ -50,7 +88,7 @@ final class RemoteClusterReport {
                 : RemoteClusterStatus.ofFabric(state.view(), state.plan().self(), paths)
                         .values()
                         .stream()
-                        .map(each -> fields(state, each, paths.get(each.name())))
+                        .map(each -> of(state, each, paths.get(each.name())))
                         .toList();
     }
 
@@ -83,52 +121,40 @@ final class RemoteClusterReport {
         return warnings;
     }
 
-    private static Map<String, @Nullable Object> fields(
+    private static RemoteClusterReport of(
             ViewAndPlan state, RemoteClusterStatus cluster, @Nullable ClusterPath path) {
         var route = cluster.route();
         var pathState = cluster.state();
         var age = cluster.dataAge(Instant.now());
-        var fields = new LinkedHashMap<String, @Nullable Object>();
-        fields.put("name", cluster.name());
-        fields.put("membership", lower(cluster.membership()));
-        fields.put("state", pathState == null ? "unused" : lower(pathState));
-        fields.put("failed", cluster.isFailed());
-        fields.put(
-                "connector",
-                route == null || route.connector().isEmpty() ? null : route.connector());
-        fields.put("via", cluster.via());
-        fields.put("since", Objects.toString(cluster.since(), null));
-        fields.put("dataAgeSeconds", age == null ? null : age.toSeconds());
-        fields.put("problem", cluster.problem());
-        var translated = TranslatedPrefix.between(state.view().clusterSet(), cluster.name());
-        if (!translated.isEmpty()) {
-            fields.put("translations", translated.stream().map(TranslatedPrefix::fields).toList());
-        }
-        fields.put(
-                "tunnels",
+        return new RemoteClusterReport(
+                cluster.name(),
+                cluster.membership(),
+                pathState == null ? "unused" : lower(pathState),
+                cluster.isFailed(),
+                route == null || route.connector().isEmpty() ? null : route.connector(),
+                cluster.via(),
+                cluster.since(),
+                age == null ? null : age.toSeconds(),
+                cluster.problem(),
+                TranslatedPrefix.between(state.view().clusterSet(), cluster.name()),
                 path == null
                         ? List.of()
-                        : path.tunnels().stream().map(RemoteClusterReport::tunnel).toList());
-        fields.put("edges", edges(state, cluster.name(), path));
-        return fields;
+                        : path.tunnels().stream().map(RemoteClusterReport::tunnel).toList(),
+                edges(state, cluster.name(), path));
     }
 
     /**
      * Returns an edge's own paths to the edges of a cluster. Any other node returns the paths that
      * the edges of its cluster have last published.
      */
-    private static List<Map<String, @Nullable Object>> edges(
+    private static List<EdgePath> edges(
             ViewAndPlan state, String cluster, @Nullable ClusterPath path) {
         var view = state.view();
         var own = view.grant(state.plan().self());
-        var edges = new ArrayList<Map<String, @Nullable Object>>();
+        var edges = new ArrayList<EdgePath>();
         if (own != null && own.payload().isEdge()) {
             for (var each : path == null ? List.<RemoteEdgePath>of() : path.edges()) {
-                var fields = edge(own.payload().name(), each.edge(), each.isDirect());
-                var endpoint = each.endpoint();
-                fields.put("address", endpoint == null ? null : endpoint.address().toString());
-                fields.put("reason", each.reason());
-                edges.add(fields);
+                edges.add(edge(own.payload().name(), each, each.isDirect()));
             }
             return edges;
         }
@@ -150,27 +176,30 @@ final class RemoteClusterReport {
                                 .limit(MAX_EDGE_PATHS - edges.size())
                                 .forEach(each ->
                                         edges.add(
-                                                edge(name, each, tunnels.direct().contains(each))));
+                                                edge(
+                                                        name,
+                                                        new RemoteEdgePath(each, null, ""),
+                                                        tunnels.direct().contains(each))));
                     }
                 });
         return edges;
     }
 
-    private static Map<String, @Nullable Object> edge(String node, Subject remote, boolean direct) {
-        var fields = new LinkedHashMap<String, @Nullable Object>();
-        fields.put("node", node);
-        fields.put("peer", remote.cluster() + "." + remote.uid());
-        fields.put("path", direct ? "direct" : "relay");
-        return fields;
+    private static EdgePath edge(String node, RemoteEdgePath path, boolean direct) {
+        var endpoint = path.endpoint();
+        return new EdgePath(
+                node,
+                path.edge().cluster() + "." + path.edge().uid(),
+                direct ? "direct" : "relay",
+                endpoint == null ? null : endpoint.address(),
+                path.reason());
     }
 
-    private static Map<String, @Nullable Object> tunnel(ClusterPath.Tunnel state) {
+    private static Tunnel tunnel(ClusterPath.Tunnel state) {
         var endpoint = state.endpoint();
-        var tunnel = new LinkedHashMap<String, @Nullable Object>();
-        tunnel.put("connector", state.connector());
-        tunnel.put(
-                "state", state.healthy() ? "healthy" : endpoint == null ? "down" : "unresponsive");
-        tunnel.put("address", endpoint == null ? null : endpoint.address().toString());
-        return tunnel;
+        return new Tunnel(
+                state.connector(),
+                state.healthy() ? "healthy" : endpoint == null ? "down" : "unresponsive",
+                endpoint == null ? null : endpoint.address());
     }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import io.selvedge.json.Json;
 import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.DiagnosticsService.QueryTransport;
 import io.selvedge.node.status.StatusRegistry;
@@ -16,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Sends diagnostic queries to one node or to all nodes, and explains why a node did not respond.
@@ -87,11 +89,12 @@ record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport)
      *
      * @param onNoResponse converts the reason for a missing response into a result
      */
-    <T> CompletionStage<T> query(
+    <R, T> CompletionStage<T> query(
             ViewAndPlan state,
             Subject node,
             PeerRequest request,
-            Function<UntrustedReply, T> answer,
+            Class<R> type,
+            Function<R, T> answer,
             Function<String, T> onNoResponse) {
         var grant = DiagnosticsService.grant(state, node);
         if (lacksTunnel(state, node)) {
@@ -113,8 +116,11 @@ record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport)
                                 MAX_EXTRA_MILLIS);
         return transport
                 .query(grant.fabricAddress(), request.line(), timeout.plusMillis(slowLink))
-                .thenApply(UntrustedReply::parse)
-                .thenApply(answer)
+                .thenApply(Json::parseUntrusted)
+                .thenApply(reply ->
+                        reply.get("error") instanceof String error
+                                ? onNoResponse.apply("reports: " + error)
+                                : answer.apply(Json.fromTree(reply, type)))
                 .exceptionally(failure ->
                         onNoResponse.apply(
                                 failure.getCause() instanceof IllegalStateException notSent
@@ -125,5 +131,32 @@ record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport)
                                                         + " connection, or its agent is not running"
                                                 : "is not responding: it is powered off, overloaded"
                                                         + " or unreachable from this node"));
+    }
+
+    /**
+     * Queries one node and waits for its reply.
+     *
+     * @param hint follows the reason for a missing reply in the message of the {@link
+     *     QueryException}
+     */
+    <R> R await(ViewAndPlan state, Subject node, PeerRequest request, Class<R> type, String hint) {
+        return this.<R, Supplier<R>>query(
+                        state,
+                        node,
+                        request,
+                        type,
+                        reply -> () -> reply,
+                        reason ->
+                                () -> {
+                                    throw new QueryException(
+                                            503,
+                                            DiagnosticsService.name(state, node)
+                                                    + " "
+                                                    + reason
+                                                    + hint);
+                                })
+                .toCompletableFuture()
+                .join()
+                .get();
     }
 }

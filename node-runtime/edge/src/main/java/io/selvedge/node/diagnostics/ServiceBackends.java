@@ -8,7 +8,6 @@ import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.node.diagnostics.ConnectionEndLocator.Located;
-import io.selvedge.node.diagnostics.DiagnosticsService.QueryException;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.plan.policy.PortSpan;
 import io.selvedge.plan.service.PodDnsPath;

@@ -28,19 +28,14 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Explains to which endpoints a node sends the connections to a service, in the format of {@code
- * service.schema.json}.
- */
+/** Explains to which endpoints a node sends the connections to a service. */
 final class ServiceDiagnostics {
     /**
      * The maximum number of endpoints in a response, which bounds its size. The selected endpoints
@@ -66,8 +61,7 @@ final class ServiceDiagnostics {
     /**
      * Returns the {@code namespace/name} of the service that a user refers to.
      *
-     * @throws DiagnosticsService.QueryException if the name is unknown or ambiguous; the message
-     *     suggests alternatives
+     * @throws QueryException if the name is unknown or ambiguous; the message suggests alternatives
      */
     static String findService(StatusRegistry.ServiceState state, String text) {
         var inputs = state.inputs();
@@ -85,7 +79,7 @@ final class ServiceDiagnostics {
             return named.getFirst();
         }
         if (!named.isEmpty()) {
-            throw new DiagnosticsService.QueryException(
+            throw new QueryException(
                     400,
                     ("service %s exists in several namespaces: specify the"
                                     + " namespace, as in %s")
@@ -99,7 +93,7 @@ final class ServiceDiagnostics {
                                         text.contains("/") ? id : id.substring(id.indexOf('/') + 1))
                                 .distinct()
                                 .toList());
-        throw new DiagnosticsService.QueryException(
+        throw new QueryException(
                 404,
                 "service '%s' not found on this node%s"
                         .formatted(
@@ -109,8 +103,8 @@ final class ServiceDiagnostics {
                                         : "; " + DidYouMean.question(similar)));
     }
 
-    static Map<String, @Nullable Object> local(
-            StatusRegistry statusRegistry, View view, String service) {
+    static ServiceReply local(
+            StatusRegistry statusRegistry, View view, String node, String service) {
         var serving = statusRegistry.serviceState();
         var trusted = serving.services().get(service);
         var locality = serving.locality();
@@ -122,7 +116,7 @@ final class ServiceDiagnostics {
         Stream.of(ServiceController.COMPONENT, ServiceController.PROXY_WARNING)
                 .flatMap(code -> Stream.ofNullable(statusRegistry.problems().get(code)))
                 .forEach(problem -> notes.add(problem.toString()));
-        var ports = new ArrayList<Map<String, Object>>();
+        var ports = new ArrayList<ServiceReply.Port>();
         var inputs = serving.inputs();
         var imported =
                 ImportDiagnostics.of(inputs, service, trusted == null ? null : trusted.spec());
@@ -179,32 +173,19 @@ final class ServiceDiagnostics {
         if (imported != null) {
             imported.addTo(ports, notes);
         }
-        var fields = new LinkedHashMap<String, @Nullable Object>();
-        fields.put("version", trusted == null ? "" : trusted.version().toString());
-        fields.put("podSource", serving.podSource());
-        fields.put("notes", notes);
-        fields.put("ports", ports);
-        return fields;
+        return new ServiceReply(
+                service,
+                node,
+                trusted == null ? "" : trusted.version().toString(),
+                serving.podSource(),
+                notes,
+                ports);
     }
 
     /** Describes the selections of a derived Service, with their own limit on the endpoints. */
-    static List<Map<String, Object>> ports(View view, List<ServicePlanner.Selection> all) {
+    static List<ServiceReply.Port> ports(View view, List<ServicePlanner.Selection> all) {
         return (all.size() <= PORTS_MAX ? all : representatives(all))
                 .stream().map(new ServiceDiagnostics(view, false)::port).toList();
-    }
-
-    /**
-     * Returns the fields that name an endpoint's pod, its node and, if it is remote, its cluster.
-     */
-    static Map<String, Object> identity(View view, EndpointCandidate endpoint) {
-        var pod = endpoint.pod();
-        var grant = pod.node() == null ? null : view.grant(pod.node());
-        var exporter = endpoint.exporter();
-        var fields = new LinkedHashMap<String, Object>();
-        fields.put("pod", pod.name());
-        fields.put("node", grant == null ? "" : grant.payload().name());
-        fields.put("cluster", exporter != null && exporter.isRemote() ? exporter.cluster() : "");
-        return fields;
     }
 
     /** Returns the reason why an endpoint of another cluster is selected or not. */
@@ -297,39 +278,12 @@ final class ServiceDiagnostics {
         }
     }
 
-    /** Copies the fields of a service explanation from another node's reply, in sanitized form. */
-    static Map<String, @Nullable Object> of(UntrustedReply reply) {
-        var fields =
-                new LinkedHashMap<String, @Nullable Object>(reply.textsOf("version", "podSource"));
-        fields.put("notes", reply.texts("notes"));
-        fields.put(
-                "ports",
-                reply.objects("ports").stream()
-                        .map(port -> {
-                            var entry = port.textsOf("at", "rule");
-                            entry.put("more", port.number("more"));
-                            entry.put(
-                                    "endpoints",
-                                    port.objects("endpoints").stream()
-                                            .map(each ->
-                                                    each.textsOf(
-                                                            "pod", "node", "cluster", "address",
-                                                            "verdict", "why", "since"))
-                                            .toList());
-                            return entry;
-                        })
-                        .toList());
-        return fields;
-    }
-
-    private Map<String, Object> port(ServicePlanner.Selection chosen) {
+    private ServiceReply.Port port(ServicePlanner.Selection chosen) {
         var entry = chosen.entry();
         var judged = chosen.selector().evaluations();
         var shown = judged.subList(0, Math.min(judged.size(), Math.max(1, remaining)));
         remaining -= shown.size();
-        var fields = new LinkedHashMap<String, Object>();
-        fields.put(
-                "at",
+        var at =
                 switch (entry.kind()) {
                     case CLUSTER_IP, HOST_PORT, OTHER_PROXY, EXTERNAL, EXTERNAL_FROM_NODE ->
                             "%s/%s%s"
@@ -349,36 +303,31 @@ final class ServiceDiagnostics {
                                             entry.kind() == ServiceFrontend.Kind.NODE_PORT
                                                     ? ""
                                                     : " from outside");
-                });
+                };
         boolean none = !hasEndpoint(chosen);
         var otherwise =
                 ServicePlanner.isLeftToNetwork(chosen)
                         ? "untranslated"
                         : hasKubeProxy ? "kube-proxy" : "refused";
-        fields.put("rule", none ? otherwise : kebab(chosen.selector().rule()));
-        fields.put("more", judged.size() - shown.size());
-        fields.put(
-                "endpoints",
+        return new ServiceReply.Port(
+                at,
+                none ? otherwise : kebab(chosen.selector().rule()),
+                judged.size() - shown.size(),
                 shown.stream().map(each -> endpoint(each, chosen.port(), none)).toList());
-        return fields;
     }
 
-    private Map<String, Object> endpoint(Evaluation judged, ServiceSpec.Port port, boolean none) {
-        var pod = judged.candidate().pod();
-        var fields = identity(view, judged.candidate());
-        fields.put(
-                "address",
-                new ServiceFrontend.Backend(judged.candidate().address(), pod.target(port))
-                        .toString());
-        fields.put("verdict", kebab(judged.verdict()));
-        fields.put(
-                "why",
+    private EndpointChoice endpoint(Evaluation judged, ServiceSpec.Port port, boolean none) {
+        var candidate = judged.candidate();
+        return EndpointChoice.of(
+                view,
+                candidate,
+                new ServiceFrontend.Backend(candidate.address(), candidate.pod().target(port)),
+                kebab(judged.verdict()),
                 none && judged.verdict() == EndpointSelector.Verdict.NOT_NEAREST
                         ? "outside the widest scope that selvedge.io/nearest allows (this"
                                 + " Service annotation limits how far away an endpoint may be)"
-                        : reason(judged));
-        fields.put("since", since(judged));
-        return fields;
+                        : reason(judged),
+                since(judged));
     }
 
     private static String reason(Evaluation judged) {
@@ -462,10 +411,10 @@ final class ServiceDiagnostics {
 
     /**
      * Returns the time since which a service endpoint has been selected or excluded for its current
-     * reason. Returns an empty string if the reason comes from the Kubernetes API, whose change
-     * times are only in the audit log.
+     * reason. Returns null if the reason comes from the Kubernetes API, whose change times are only
+     * in the audit log.
      */
-    private static String since(Evaluation judged) {
+    private static @Nullable Instant since(Evaluation judged) {
         var claim = judged.candidate().claim();
         boolean ofLink =
                 switch (judged.verdict()) {
@@ -474,10 +423,8 @@ final class ServiceDiagnostics {
                     default -> false;
                 };
         if (ofLink && !judged.candidate().isRemote() && !judged.link().equals(PeerLink.STABLE)) {
-            return Instant.now()
-                    .minusMillis(MonotonicClock.nowMillis() - judged.link().since())
-                    .toString();
+            return Instant.now().minusMillis(MonotonicClock.nowMillis() - judged.link().since());
         }
-        return claim == null ? "" : Instant.ofEpochSecond(claim.since()).toString();
+        return claim == null ? null : Instant.ofEpochSecond(claim.since());
     }
 }

@@ -4,6 +4,8 @@ package io.selvedge.cli.support;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.json.Json;
+import io.selvedge.node.diagnostics.PolicySummary;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -12,8 +14,7 @@ class PolicyStatusTableTest {
     @Test
     void showsAgeAndClosedPodsAndExplainsOtherStates() {
         var enforcing =
-                node(
-                        "edge1",
+                summary(
                         Map.of(
                                 "state",
                                 "enforcing",
@@ -23,24 +24,20 @@ class PolicyStatusTableTest {
                                 7_300,
                                 "closedPods",
                                 List.of("shop/db")));
-        var waiting = node("edge2", Map.of("state", "waiting", "message", "no policies yet"));
-        var cloud = node("cloud1", Map.of("state", "no-pods"));
+        var waiting = summary(Map.of("state", "waiting", "message", "no policies yet"));
+        var cloud = summary(Map.of("state", "no-pods"));
 
-        assertThat(PolicyStatusTable.of(List.of(enforcing, waiting, cloud)))
-                .containsPattern("edge1 +enforcing +3 +2h +shop/db")
+        assertThat(
+                        PolicyStatusTable.of(
+                                Map.of("edge1", enforcing, "edge2", waiting, "cloud1", cloud)))
+                .containsPattern("edge1 +enforcing +3 +2h +0 +shop/db")
                 .contains("waiting: no policies yet")
                 .doesNotContain("cloud1");
         assertThat(PolicyStatusTable.isRelevant(enforcing)).isTrue();
         assertThat(PolicyStatusTable.isRelevant(waiting)).isFalse();
     }
 
-    @Test
-    void showsNothingForEarlierRelease() {
-        assertThat(PolicyStatusTable.of(List.of(new JsonFieldReader(Map.of("node", "edge1")))))
-                .isEmpty();
-    }
-
-    private static JsonFieldReader node(String name, Map<String, Object> policy) {
-        return new JsonFieldReader(Map.of("node", name, "networkPolicy", policy));
+    private static PolicySummary summary(Map<String, Object> policy) {
+        return Json.fromTree(policy, PolicySummary.class);
     }
 }

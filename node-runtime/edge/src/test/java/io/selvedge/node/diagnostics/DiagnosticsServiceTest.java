@@ -55,7 +55,7 @@ class DiagnosticsServiceTest {
 
     @Test
     void explainsPathFromBothEnds() throws IOException {
-        var response = parse(cloud.answer(List.of("explain", "node1", "10.244.2.9")));
+        var response = parse(cloud.answer("/v1/explain?from=node1&to=10.244.2.9"));
         assertThat(response.at("/status").intValue()).isEqualTo(200);
         var body = response.get("body");
         assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
@@ -77,10 +77,10 @@ class DiagnosticsServiceTest {
             var body =
                     parse(
                                     cloud.answer(
-                                            List.of(
-                                                    "explain",
-                                                    endpoints.getFirst(),
-                                                    endpoints.getLast())))
+                                            "/v1/explain?from="
+                                                    + endpoints.getFirst()
+                                                    + "&to="
+                                                    + endpoints.getLast()))
                             .get("body");
             assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
             assertThat(body.at("/broken/message").textValue())
@@ -94,7 +94,7 @@ class DiagnosticsServiceTest {
     @Test
     void reportsUnresponsiveNode() throws IOException {
         running.remove(fabric.address(2));
-        var body = parse(cloud.answer(List.of("explain", "node1", "node2"))).get("body");
+        var body = parse(cloud.answer("/v1/explain?from=node1&to=node2")).get("body");
         assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
         assertThat(body.at("/paths/0/links")).isNotEmpty();
         assertThat(body.at("/paths/1/problem").textValue()).startsWith("node2 is not responding");
@@ -107,33 +107,32 @@ class DiagnosticsServiceTest {
     @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void returnsPartialResultAtDeadlineWhenNodeHangs() throws IOException {
         frozen.add(fabric.address(1));
-        var checks = parse(cloud.answer(List.of("checks", "0"))).get("body");
+        var checks = parse(cloud.answer("/v1/checks?within=0")).get("body");
         assertThat(JsonSchemas.violations("checks.schema.json", checks.toString())).isEmpty();
         assertThat(checks.findValuesAsText("node")).containsExactly("node0");
         assertThat(checks.get("pending")).hasSize(3);
-        assertThat(parse(cloud.answer(List.of("checks", "2000"))).at("/body/pending"))
+        assertThat(parse(cloud.answer("/v1/checks?within=2000")).at("/body/pending"))
                 .hasToString("[\"node1\"]");
 
-        var body = parse(cloud.answer(List.of("explain", "node1", "node2", "1"))).get("body");
+        var body = parse(cloud.answer("/v1/explain?from=node1&to=node2&within=1")).get("body");
         assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
         assertThat(body.get("pending")).hasToString("[\"node1\",\"the echo reply\"]");
         assertThat(body.at("/paths/0/links").findValuesAsText("link"))
                 .containsExactly("grant", "community");
         assertThat(body.at("/paths/0/problem").textValue())
                 .isEqualTo("node1 has not responded yet");
-        assertThat(parse(cloud.answer(List.of("checks", "10000"))).get("status"))
-                .hasToString("400");
+        assertThat(parse(cloud.answer("/v1/checks?within=10000")).get("status")).hasToString("400");
     }
 
     @Test
     @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void reportsPendingEchoAsUnknown() throws IOException {
         markApplied(1);
-        var query = List.of("explain", "node1", "node2");
+        var query = "/v1/explain?from=node1&to=node2";
         assertThat(parse(cloud.answer(query)).at("/body/paths/0/links").findValuesAsText("state"))
                 .endsWith("ok");
         echoCompletion = new CompletableFuture<>();
-        var body = parse(cloud.answer(List.of("explain", "node1", "node2", "1"))).get("body");
+        var body = parse(cloud.answer("/v1/explain?from=node1&to=node2&within=1")).get("body");
         echoCompletion.complete(true);
         assertThat(body.get("pending")).hasToString("[\"the echo reply\"]");
         assertThat(body.at("/paths/0/links").findValuesAsText("state")).endsWith("unknown");
@@ -141,19 +140,20 @@ class DiagnosticsServiceTest {
 
     @Test
     void edgeMayQueryOnlyItsOwnPaths() throws IOException {
-        var own = parse(edge1.answer(List.of("explain", "node1", "node2"))).get("body");
+        var own = parse(edge1.answer("/v1/explain?from=node1&to=node2")).get("body");
         assertThat(own.at("/paths/0/links")).isNotEmpty();
         assertThat(own.at("/paths/1/links")).isNotEmpty();
-        var others = parse(edge1.answer(List.of("explain", "node2", "node3"))).get("body");
+        var others = parse(edge1.answer("/v1/explain?from=node2&to=node3")).get("body");
         assertThat(others.at("/paths/0/problem").textValue())
                 .contains("only accepts this query from cloud nodes");
-        assertThat(edge2.answerRemote(fabric.address(1), "way " + SmallFabric.subject(3)))
+        assertThat(edge2.answerRemote(fabric.address(1), "/v1/path?to=" + SmallFabric.subject(3)))
                 .isEmpty();
-        assertThat(edge2.answerRemote(fabric.address(0), "way " + SmallFabric.subject(3)))
+        assertThat(edge2.answerRemote(fabric.address(0), "/v1/path?to=" + SmallFabric.subject(3)))
                 .isNotEmpty();
         assertThat(
                         edge2.answerRemote(
-                                IpAddress.parse("127.0.86.99"), "way " + SmallFabric.subject(3)))
+                                IpAddress.parse("127.0.86.99"),
+                                "/v1/path?to=" + SmallFabric.subject(3)))
                 .isEmpty();
     }
 
@@ -204,7 +204,7 @@ class DiagnosticsServiceTest {
     }
 
     private static JsonNode brokenLink(DiagnosticsService service) throws IOException {
-        var body = parse(service.answer(List.of("explain", "node1", "node2"))).get("body");
+        var body = parse(service.answer("/v1/explain?from=node1&to=node2")).get("body");
         assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
         return body.get("broken");
     }
@@ -219,7 +219,7 @@ class DiagnosticsServiceTest {
         running.put(
                 fabric.address(node),
                 (from, query) ->
-                        query.startsWith("way")
+                        query.startsWith("/v1/path")
                                 ? """
                                 {"links":[{"link":"%s","state":"failed","message":"%s","records":[],"fix":"%s"}]}
                                 """
@@ -239,20 +239,17 @@ class DiagnosticsServiceTest {
     }
 
     private static String problem(DiagnosticsService service, String name) throws IOException {
-        return parse(service.answer(List.of("explain", "node1", name)))
+        return parse(service.answer("/v1/explain?from=node1&to=" + name))
                 .at("/body/problem")
                 .textValue();
     }
 
     @Test
     void returnsErrorStatusForInvalidOrEarlyQuery() throws IOException {
-        assertThat(
-                        parse(cloud.answer(List.of("explain", "node1", "edge9")))
-                                .get("status")
-                                .intValue())
+        assertThat(parse(cloud.answer("/v1/explain?from=node1&to=edge9")).get("status").intValue())
                 .isEqualTo(404);
         assertThat(
-                        parse(cloud.answer(List.of("explain", "node1", "10.244.1.7")))
+                        parse(cloud.answer("/v1/explain?from=node1&to=10.244.1.7"))
                                 .get("status")
                                 .intValue())
                 .isEqualTo(400);
@@ -264,24 +261,21 @@ class DiagnosticsServiceTest {
                         (_, _, _, _, _) -> PortTester.Result.NO_REPLY,
                         _ -> Optional.empty(),
                         List::of);
-        assertThat(
-                        parse(early.answer(List.of("explain", "node1", "node2")))
-                                .get("status")
-                                .intValue())
+        assertThat(parse(early.answer("/v1/explain?from=node1&to=node2")).get("status").intValue())
                 .isEqualTo(503);
     }
 
     @Test
     void advisesNewInvitationOnRemovedNode() throws IOException {
         var removedNode = node(4);
-        assertThat(parse(removedNode.answer(List.of("checks"))).at("/body/problem").textValue())
+        assertThat(parse(removedNode.answer("/v1/checks")).at("/body/problem").textValue())
                 .contains("new invitation");
     }
 
     @Test
     void checksAllNodesAndReportsUnresponsiveNode() throws IOException {
         running.remove(fabric.address(3));
-        var body = parse(cloud.answer(List.of("checks"))).get("body");
+        var body = parse(cloud.answer("/v1/checks")).get("body");
         assertThat(JsonSchemas.violations("checks.schema.json", body.toString())).isEmpty();
         assertThat(body.at("/nodes")).hasSize(4);
         assertThat(body.at("/nodes/1/current").booleanValue()).isTrue();
@@ -291,7 +285,7 @@ class DiagnosticsServiceTest {
                 .hasToString("[\"node0\",\"node2\",\"node3\"]");
         assertThat(body.at("/communities"))
                 .hasToString("{\"line\":[\"node1\",\"node2\",\"node3\"]}");
-        assertThat(parse(edge1.answer(List.of("checks"))).at("/body/nodes")).hasSize(1);
+        assertThat(parse(edge1.answer("/v1/checks")).at("/body/nodes")).hasSize(1);
     }
 
     @Test
@@ -306,7 +300,7 @@ class DiagnosticsServiceTest {
                         (_, _, _, _, _) -> PortTester.Result.NO_REPLY,
                         _ -> Optional.empty(),
                         List::of);
-        assertThat(parse(starting.answer(List.of("checks"))).at("/body/nodes/1/problem"))
+        assertThat(parse(starting.answer("/v1/checks")).at("/body/nodes/1/problem"))
                 .hasToString("\"node1 cannot be queried: it is starting\"");
     }
 
@@ -315,7 +309,7 @@ class DiagnosticsServiceTest {
         var other = new SmallFabric("127.0.86.0/24", 4);
         Objects.requireNonNull(statusRegistries.get(2))
                 .publish(new StatusRegistry.ViewAndPlan(other.view(), other.plan(2)));
-        var body = parse(cloud.answer(List.of("checks"))).get("body");
+        var body = parse(cloud.answer("/v1/checks")).get("body");
         assertThat(body.at("/nodes/2/current").booleanValue()).isFalse();
     }
 
@@ -328,14 +322,13 @@ class DiagnosticsServiceTest {
         decide(2);
         running.remove(fabric.address(3));
 
-        var body = parse(cloud.answer(List.of("convergence"))).get("body");
+        var body = parse(cloud.answer("/v1/convergence")).get("body");
         assertThat(JsonSchemas.violations("convergence.schema.json", body.toString())).isEmpty();
         assertThat(body.get("nodes").intValue()).isEqualTo(4);
         assertThat(body.get("outdated").fieldNames())
                 .toIterable()
                 .containsExactly("node2", "node3");
-        assertThat(parse(edge1.answer(List.of("convergence"))).at("/body/nodes").intValue())
-                .isOne();
+        assertThat(parse(edge1.answer("/v1/convergence")).at("/body/nodes").intValue()).isOne();
     }
 
     /**
@@ -370,12 +363,12 @@ class DiagnosticsServiceTest {
 
     @Test
     void pingTargetsProbePodOfPeer() throws IOException {
-        var body = parse(cloud.answer(List.of("ping", "node1", "node2", "3"))).get("body");
+        var body = parse(cloud.answer("/v1/ping?from=node1&to=node2&count=3")).get("body");
         assertThat(JsonSchemas.violations("ping.schema.json", body.toString())).isEmpty();
         assertThat(echoRequests).containsExactly("null 10.244.2.254 3");
-        assertThat(parse(cloud.answer(List.of("ping", "node1", "node2", "21"))).at("/status"))
+        assertThat(parse(cloud.answer("/v1/ping?from=node1&to=node2&count=21")).at("/status"))
                 .hasToString("400");
-        assertThat(edge2.answerRemote(fabric.address(1), "echo 10.244.1.254 3"))
+        assertThat(edge2.answerRemote(fabric.address(1), "/v1/echo?to=10.244.1.254&count=3"))
                 .as("an edge node cannot request a ping from another node")
                 .isEmpty();
     }

@@ -15,6 +15,7 @@ import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.memory.MemoryServiceTable;
+import io.selvedge.json.Json;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
@@ -102,7 +103,7 @@ class GlobalServiceDiagnosticsTest {
                         "the oldest ServiceExport, which is in cluster shanghai",
                         "TypeConflict: ")
                 .doesNotContain("svc.global", "has no ClusterSet IP");
-        assertThat(ImportDiagnostics.list(status.serviceState().inputs()))
+        assertThat(Json.toTree(ImportDiagnostics.list(status.serviceState().inputs())))
                 .hasToString(
                         "{serviceimports=[{name=shop/till, type=ClusterSetIP, ips=[10.96.0.9], ports=[80/TCP],"
                                 + " clusters=[shanghai, beijing], conflicts=[TypeConflict]}]}");
@@ -145,10 +146,12 @@ class GlobalServiceDiagnosticsTest {
     }
 
     private String explanation() {
-        return ServiceDiagnostics.local(
-                        status,
-                        set.view,
-                        ServiceDiagnostics.findService(status.serviceState(), "till"))
-                .toString();
+        return String.valueOf(
+                Json.toTree(
+                        ServiceDiagnostics.local(
+                                status,
+                                set.view,
+                                "edge1",
+                                ServiceDiagnostics.findService(status.serviceState(), "till"))));
     }
 }

@@ -9,6 +9,7 @@ import io.selvedge.cli.node.WhyNotCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.driver.PortTester;
+import io.selvedge.json.Json;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.ClusterSetIntent;
@@ -51,7 +52,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SequencedMap;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -162,7 +162,7 @@ class PodConnectionDiagnosticsTest {
                 .contains("from node1 to shop/db on 53/udp");
         assertThat(whyNot(0, "10.244.1.5 node/node2 -n shop")).endsWith("exit 0");
         assertThat(whyNot(0, "web db -n other")).contains("pod 'other/web' not found");
-        assertThat(node(0).answer(List.of("pods"))).contains("shop/web", "node1", "10.244.1.5");
+        assertThat(node(0).answer("/v1/pods")).contains("shop/web", "node1", "10.244.1.5");
     }
 
     @Test
@@ -194,15 +194,10 @@ class PodConnectionDiagnosticsTest {
     }
 
     @Test
-    void distinguishesUnresponsiveNodeFromOlderVersion() {
+    void reportsExpectedResultForUnresponsiveNode() {
         serverReply = (_, _) -> "";
         assertThat(whyNot(1, "shop/batch shop/db:sql"))
                 .contains("unknown: node2 is not responding", "the result would be 'denied'")
-                .endsWith("exit 3");
-
-        serverReply = (query, reply) -> query.startsWith("policy") ? "" : reply;
-        assertThat(whyNot(1, "shop/batch shop/db:sql"))
-                .contains("older version")
                 .endsWith("exit 3");
     }
 
@@ -214,7 +209,8 @@ class PodConnectionDiagnosticsTest {
 
     @Test
     void answersEdgeOnlyAboutItsOwnPods() {
-        var query = "policy INGRESS 10.244.1.5 [10.244.2.5]:80/tcp";
+        var query =
+                "/v1/policy?direction=ingress&client=10.244.1.5&server=10.244.2.5&protocol=tcp&number=80";
         assertThat(node(2).answerRemote(fabric.address(1), query)).contains("denied");
         assertThat(node(2).answerRemote(fabric.address(3), query)).isEmpty();
         assertThat(whyNot(3, "shop/web shop/db:sql")).contains("run the command on a cloud node");
@@ -595,14 +591,11 @@ class PodConnectionDiagnosticsTest {
     @CommandLine.Command
     private record Client(DiagnosticsService node) implements FabricQueryClient {
         @Override
-        public Map<?, ?> query(String name, SequencedMap<String, String> parameters) {
-            parameters.remove("within");
-            var words = new ArrayList<>(parameters.values());
-            words.addFirst(name);
-            var reply = UntrustedReply.parse(Objects.requireNonNull(node.answer(words)));
-            return FabricQueryClient.body(
-                    reply.number("status"),
-                    (Map<?, ?>) Objects.requireNonNull(reply.fields().get("body")));
+        public Map<?, ?> get(RequestUri uri) {
+            var reply =
+                    Json.read(
+                            Objects.requireNonNull(node.answer(uri.toString())), ApiResponse.class);
+            return FabricQueryClient.body(reply.status(), (Map<?, ?>) reply.body());
         }
     }
 

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.driver.PortTester;
+import io.selvedge.json.Json;
 import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RemoteEdgeTunnels;
@@ -82,7 +83,7 @@ class RemoteClusterDiagnosticsTest {
                                     + " shanghai reaches 10.100.0.0/16 of beijing at 10.193.0.0/16");
         }
         assertThat(pinged).containsOnly("10.192.1.7");
-        var checks = query("checks");
+        var checks = query(new DiagnosticsRequest.Checks(null));
         assertThat(JsonSchemas.violations("checks.schema.json", checks.line())).isEmpty();
         assertThat(ClusterTable.of(checks).table())
                 .containsPattern("shanghai +10.101.0.0/16 +beijing +10.192.0.0/16");
@@ -90,23 +91,25 @@ class RemoteClusterDiagnosticsTest {
         TranslatedCluster.of(SUZHOU, "10.194.0.0/16", Map.of("10.101.0.0/16", BEIJING.podCidr()))
                 .records(2)
                 .forEach(set::replace);
-        assertThat(query("explain", "edge1", "10.101.1.7").text("problem"))
+        assertThat(
+                        query(new DiagnosticsRequest.Explain("edge1", "10.101.1.7", null))
+                                .text("problem"))
                 .contains("different meanings", "as in 10.101.1.7@");
-        assertThat(query("explain", "edge1", "fd00::7@suzhou").text("problem"))
+        assertThat(
+                        query(new DiagnosticsRequest.Explain("edge1", "fd00::7@suzhou", null))
+                                .text("problem"))
                 .contains("not the address of a pod in cluster suzhou");
     }
 
-    /** The previous release rejects a reply with a step that it does not know. */
     @Test
-    void replyToAnotherNodeHasNoTranslationStep() {
+    void replyToAnotherNodeHasTranslationStep() {
         TranslatedCluster.of(SHANGHAI, "10.192.0.0/16", Map.of()).records(2).forEach(set::replace);
         var connector = Objects.requireNonNull(set.view.grant(BEIJING.subject(CONNECTOR)));
 
         var query = new PeerRequest.Path("10.192.1.7").line();
 
         assertThat(node(EDGE).answerRemote(connector.payload().fabricAddress(), query))
-                .contains("\"admission\"", "\"path\"")
-                .doesNotContain("\"translation\"");
+                .contains("\"admission\"", "\"path\"", "\"translation\"");
     }
 
     @Test
@@ -126,7 +129,7 @@ class RemoteClusterDiagnosticsTest {
         assertThat(broken("edge1", "shanghai.connector")).contains("no route to cluster");
 
         set.publish(EDGE, new RemoteEdgeTunnels(new TreeSet<>(List.of(remote))));
-        assertThat(ClusterTable.of(query("checks")).table())
+        assertThat(ClusterTable.of(query(new DiagnosticsRequest.Checks(null))).table())
                 .containsPattern("edge1 +shanghai.edge1 +direct")
                 .containsPattern("edge1 +suzhou.edge1 +relay");
     }
@@ -175,19 +178,27 @@ class RemoteClusterDiagnosticsTest {
 
     @Test
     void rejectsTwoRemoteEndsAndUnknownAddress() throws IOException {
-        assertThat(query("explain", "shanghai.edge1", "suzhou.edge1").text("problem"))
+        assertThat(
+                        query(
+                                        new DiagnosticsRequest.Explain(
+                                                "shanghai.edge1", "suzhou.edge1", null))
+                                .text("problem"))
                 .contains("neither");
-        assertThat(query("explain", "edge1", "192.0.2.1").text("problem")).contains("not found");
+        assertThat(
+                        query(new DiagnosticsRequest.Explain("edge1", "192.0.2.1", null))
+                                .text("problem"))
+                .contains("not found");
     }
 
     @Test
     void doctorListsClustersWithoutBlamingNode() throws IOException {
-        var before = query("checks").objects("nodes").getFirst();
-        assertThat(ClusterTable.of(query("checks")).hasFailure()).isFalse();
+        var before = query(new DiagnosticsRequest.Checks(null)).objects("nodes").getFirst();
+        assertThat(ClusterTable.of(query(new DiagnosticsRequest.Checks(null))).hasFailure())
+                .isFalse();
         route("shanghai", ClusterRoutes.State.DOWN);
         remove(SUZHOU);
 
-        var checks = query("checks");
+        var checks = query(new DiagnosticsRequest.Checks(null));
 
         assertThat(JsonSchemas.violations("checks.schema.json", checks.line())).isEmpty();
         var clusters = ClusterTable.of(checks);
@@ -240,16 +251,14 @@ class RemoteClusterDiagnosticsTest {
     }
 
     private JsonFieldReader explain(String from, String to) throws IOException {
-        var body = query("explain", from, to);
+        var body = query(new DiagnosticsRequest.Explain(from, to, null));
         assertThat(JsonSchemas.violations("explain.schema.json", body.line())).isEmpty();
         return body;
     }
 
-    private JsonFieldReader query(String... words) throws IOException {
-        var reply =
-                UntrustedReply.parse(
-                        Objects.requireNonNull(node(CONNECTOR).answer(List.of(words))));
-        return Objects.requireNonNull(new JsonFieldReader(reply.fields()).object("body"));
+    private JsonFieldReader query(DiagnosticsRequest request) {
+        var reply = new JsonFieldReader(Json.parse(node(CONNECTOR).answer(request)));
+        return Objects.requireNonNull(reply.object("body"));
     }
 
     private DiagnosticsService node(int node) {

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.selvedge.model.IpAddress;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -14,14 +13,22 @@ import org.junit.jupiter.api.Test;
 
 class RequestParsingTest {
     @Test
-    void peerRequestsUseTheLinesOfThePreviousRelease() {
+    void peerRequestsAreTransmittedAsUris() {
         Map.of(
-                        "way beijing/a", new PeerRequest.Path("beijing/a"),
-                        "check 5e1f", new PeerRequest.Check("5e1f"),
-                        "flight", new PeerRequest.FlightRecord(),
-                        "service shop/till", new PeerRequest.Endpoints("shop/till"),
-                        "resolve till A", new PeerRequest.Lookup("till", "A"),
-                        "echo 10.0.0.1 3", new PeerRequest.Echo(IpAddress.parse("10.0.0.1"), 3))
+                        "/v1/path?to=beijing%2Fa",
+                        new PeerRequest.Path("beijing/a"),
+                        "/v1/check?revision=5e1f",
+                        new PeerRequest.Check("5e1f"),
+                        "/v1/flightrecord",
+                        new PeerRequest.FlightRecord(),
+                        "/v1/endpoints?service=shop%2Ftill",
+                        new PeerRequest.Endpoints("shop/till"),
+                        "/v1/lookup?name=till&type=A",
+                        new PeerRequest.Lookup("till", "A"),
+                        "/v1/echo?count=3&to=10.0.0.1",
+                        new PeerRequest.Echo(IpAddress.parse("10.0.0.1"), 3),
+                        "/v1/connect?port=80&tcp=true&to=10.0.0.2",
+                        new PeerRequest.Connect(IpAddress.parse("10.0.0.2"), true, 80))
                 .forEach((line, request) -> {
                     assertThat(request.line()).isEqualTo(line);
                     assertThat(PeerRequest.parse(line)).isEqualTo(request);
@@ -33,42 +40,55 @@ class RequestParsingTest {
         for (var line :
                 List.of(
                         "",
-                        "way",
-                        "flight ",
-                        "resolve a b c d",
-                        "echo name 3",
-                        "echo 10.0.0.1 0",
-                        "echo 10.0.0.1 100",
-                        "checks")) {
+                        "/v1/path",
+                        "/v1/flightrecord ",
+                        "/v1/lookup?name=a&type=b&c=d",
+                        "/v1/echo?to=name&count=3",
+                        "/v1/echo?to=10.0.0.1&count=0",
+                        "/v1/echo?to=10.0.0.1&count=100",
+                        "/v1/checks")) {
             assertThat(PeerRequest.parse(line)).as(line).isNull();
         }
     }
 
     @Test
-    void socketLinesAreParsedWithOptionalArguments() {
+    void nullableComponentsAreOptionalParameters() {
         Map.of(
-                        "explain a b", new DiagnosticsRequest.Explain("a", "b", null),
-                        "checks 60", new DiagnosticsRequest.Checks(Duration.ofMillis(60)),
-                        "convergence", new DiagnosticsRequest.Convergence(),
-                        "service till", new DiagnosticsRequest.Service("till", null),
-                        "service till a", new DiagnosticsRequest.Service("till", "a"),
-                        "resolve till A", new DiagnosticsRequest.Resolve("till", "A", null),
-                        "resolve till A a", new DiagnosticsRequest.Resolve("till", "A", "a"),
-                        "queries 7", new DiagnosticsRequest.Queries(7),
-                        "ping a b 20", new DiagnosticsRequest.Ping("a", "b", 20))
-                .forEach((line, request) -> assertThat(parse(line)).isEqualTo(request));
-        assertThat(parse("explain a")).isNull();
-        assertThat(parse("landed")).isNull();
+                        "/v1/explain?from=a&to=b",
+                        new DiagnosticsRequest.Explain("a", "b", null),
+                        "/v1/checks?within=60",
+                        new DiagnosticsRequest.Checks(60),
+                        "/v1/convergence",
+                        new DiagnosticsRequest.Convergence(),
+                        "/v1/service?name=till",
+                        new DiagnosticsRequest.Service("till", null),
+                        "/v1/resolve?from=a&name=till&type=A",
+                        new DiagnosticsRequest.Resolve("till", "A", "a"),
+                        "/v1/queries?from=7",
+                        new DiagnosticsRequest.Queries(7),
+                        "/v1/ping?count=20&from=a&to=b",
+                        new DiagnosticsRequest.Ping("a", "b", 20))
+                .forEach((uri, request) -> {
+                    assertThat(request.uri()).hasToString(uri);
+                    assertThat(parse(uri)).isEqualTo(request);
+                });
+        assertThat(parse("/v1/flightrecord")).isNull();
     }
 
     @Test
-    void invalidNumbersAreRejected() {
-        for (var line : List.of("checks 10000", "explain a b -1", "ping a b 21", "queries x")) {
-            assertThatIllegalArgumentException().as(line).isThrownBy(() -> parse(line));
+    void missingParametersAndInvalidNumbersAreRejected() {
+        for (var uri :
+                List.of(
+                        "/v1/explain?from=a",
+                        "/v1/checks?within=10000",
+                        "/v1/explain?from=a&to=b&within=-1",
+                        "/v1/ping?from=a&to=b&count=21",
+                        "/v1/queries?from=x")) {
+            assertThatIllegalArgumentException().as(uri).isThrownBy(() -> parse(uri));
         }
     }
 
-    private static @Nullable DiagnosticsRequest parse(String line) {
-        return DiagnosticsRequest.parse(List.of(line.split(" ", -1)));
+    private static @Nullable DiagnosticsRequest parse(String uri) {
+        return DiagnosticsRequest.parse(RequestUri.parse(uri));
     }
 }

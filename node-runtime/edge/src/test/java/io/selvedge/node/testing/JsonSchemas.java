@@ -18,7 +18,13 @@ public final class JsonSchemas {
         if (stream == null) {
             throw new AssertionError("schema not found: " + schema);
         }
-        return JsonSchemaFactory.getInstance(SpecVersion.VersionFlag.V202012)
+        return JsonSchemaFactory.getInstance(
+                        SpecVersion.VersionFlag.V202012,
+                        factory ->
+                                factory.schemaMappers(mappers ->
+                                        mappers.mapPrefix(
+                                                "https://selvedge.io/schema/",
+                                                "classpath:io/selvedge/schema/")))
                 .getSchema(stream)
                 .validate(document, InputFormat.JSON)
                 .stream()

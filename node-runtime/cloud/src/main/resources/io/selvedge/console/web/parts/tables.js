@@ -36,8 +36,8 @@ export function ClusterTable({ clusters }) {
     Age: (cluster) => html`<${Age} time=${cluster.since} lasting />`,
     Membership: (cluster) => cluster.membership,
     Through: (cluster) => [cluster.connector, cluster.via].filter(Boolean).join(', '),
-    ...(clusters.some((cluster) => cluster.translations) && {
-      Translation: (cluster) => (cluster.translations ?? []).map((each) => html`<div>${each.from} reaches ${each.podCIDR} of ${each.cluster} at ${each.reachedAt}</div>`),
+    ...(clusters.some((cluster) => cluster.translations.length > 0) && {
+      Translation: (cluster) => cluster.translations.map((each) => html`<div>${each.from} reaches ${each.podCIDR} of ${each.cluster} at ${each.reachedAt}</div>`),
     }),
     'Direct tunnels': (cluster) => (cluster.edges ?? []).filter((edge) => edge.path === 'direct')
       .map((edge) => `${edge.node} to ${edge.peer}`).join(', '),

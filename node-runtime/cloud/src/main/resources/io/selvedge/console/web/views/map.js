@@ -60,7 +60,7 @@ function Picture({ overview, params }) {
       note=${matches ? `${plural(nodes.data.total, 'matching node')}` : plural(overview.sites.length, 'site')}>
       ${!overview.sites.length ? html`<${Empty} title=${at ? 'The fabric had no nodes at this time' : 'The fabric has no nodes yet'} />`
         : small ? html`<${Diagram} label="Map of the fabric" scene=${fabricScene(overview, params, matches)} /><${Legend} />
-          ${overview.clusters.some((each) => each.translations) && html`<${ClusterTable} clusters=${overview.clusters} />`}`
+          ${overview.clusters.some((each) => each.translations.length > 0) && html`<${ClusterTable} clusters=${overview.clusters} />`}`
         : html`<${LargeMap} overview=${overview} params=${params} site=${site} selected=${selected ?? (node && request.data)} nodes=${nodes} />`}
     <//>
     <aside aria-label="Details">

@@ -1,27 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.api;
+package io.selvedge.node.diagnostics;
 
+import io.selvedge.json.Json;
+import java.lang.reflect.RecordComponent;
 import java.net.URI;
 import java.net.URLDecoder;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The path and query parameters of an API request. Invalid input causes an {@link
- * IllegalArgumentException} whose message is meant for the client.
+ * The path and query parameters of a request to a node's socket, the HTTPS API, the console or
+ * another node. Invalid input causes an {@link IllegalArgumentException} whose message is meant for
+ * the client.
  */
 public record RequestUri(String path, Map<String, String> parameters) {
     /**
      * The maximum length of a request URI. It fits two percent-encoded names of 253 characters plus
      * all other parameters.
      */
-    static final int LENGTH_MAX = 2_000;
+    public static final int LENGTH_MAX = 2_000;
 
     private static final Instant LATEST = Instant.parse("9999-12-31T23:59:59Z");
 
@@ -65,7 +71,7 @@ public record RequestUri(String path, Map<String, String> parameters) {
         return this;
     }
 
-    @Nullable String text(String name) {
+    public @Nullable String text(String name) {
         return parameters.get(name);
     }
 
@@ -107,6 +113,13 @@ public record RequestUri(String path, Map<String, String> parameters) {
         }
     }
 
+    public static void requireRange(String name, long value, long min, long max) {
+        if (value < min || value > max) {
+            throw new IllegalArgumentException(
+                    "invalid %s %d: must be from %d to %d".formatted(name, value, min, max));
+        }
+    }
+
     public long number(String name, long defaultValue) {
         var value = parameters.get(name);
         try {
@@ -117,7 +130,7 @@ public record RequestUri(String path, Map<String, String> parameters) {
         }
     }
 
-    boolean flag(String name, boolean defaultValue) {
+    public boolean flag(String name, boolean defaultValue) {
         return switch (parameters.get(name)) {
             case null -> defaultValue;
             case "true" -> true;
@@ -126,6 +139,48 @@ public record RequestUri(String path, Map<String, String> parameters) {
                     throw new IllegalArgumentException(
                             "invalid %s '%s': expected true or false".formatted(name, other));
         };
+    }
+
+    /** Returns the URI of a request: its type in lower case, and its components as parameters. */
+    static RequestUri of(Record request) {
+        var parameters = new TreeMap<String, String>();
+        Json.fields(request)
+                .forEach((name, value) -> {
+                    if (value != null) {
+                        parameters.put(name, value.toString());
+                    }
+                });
+        return new RequestUri(pathOf(request.getClass()), parameters);
+    }
+
+    static String pathOf(Class<?> request) {
+        return "/v1/" + request.getSimpleName().toLowerCase(Locale.ROOT);
+    }
+
+    /** Reverses {@link #of}. Returns null if no record of the sealed interface has this path. */
+    <T> @Nullable T toRequest(Class<T> requests) {
+        for (var type : requests.getPermittedSubclasses()) {
+            if (pathOf(type).equals(path)) {
+                var components = Json.components(type);
+                allowOnly(components.stream().map(RecordComponent::getName).toArray(String[]::new));
+                for (var each : components) {
+                    if (parameters.containsKey(each.getName()) || !Json.isNullable(each)) {
+                        var _ = required(each.getName());
+                    }
+                }
+                return requests.cast(Json.fromTree(parameters, type));
+            }
+        }
+        return null;
+    }
+
+    /** Returns the text that {@link #parse} reads. */
+    @Override
+    public String toString() {
+        var query = new StringJoiner("&", "?", "").setEmptyValue("");
+        parameters.forEach((name, value) ->
+                query.add(name + "=" + URLEncoder.encode(value, StandardCharsets.UTF_8)));
+        return path + query;
     }
 
     private static String decode(String text) {
