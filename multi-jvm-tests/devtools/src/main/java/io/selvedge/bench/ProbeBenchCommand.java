@@ -7,13 +7,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Implements {@code selvedge bench probes}, which measures the traffic of tunnel health probes and
- * how quickly they detect a failure.
+ * Implements {@code selvedge bench probes}, which measures how quickly tunnel health probes detect
+ * a failure.
  */
 @Command(
         name = "probes",
-        description =
-                "Measure the probe traffic on idle tunnels and the time to detect a failed tunnel.",
+        description = "Measure the time to detect a failed tunnel and switch to the relay.",
         footer = "  selvedge bench probes --rounds 1 --times 100")
 final class ProbeBenchCommand extends AbstractBenchCommand {
     @Option(

@@ -15,19 +15,16 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Measures the traffic that a demo edge sends through idle tunnels. It then repeatedly cuts the
- * path to a peer while a pod talks only to the cloud, and measures how soon the failure is
- * detected.
+ * Repeatedly cuts the path from a demo edge to a peer while a pod talks only to the cloud, and
+ * measures how soon the failure is detected.
  */
 record ProbeBenchmark(Path manifests, int times, ProgressPrinter progress) implements Benchmark {
     private static final String EDGE = "edge4";
     private static final List<String> PEERS = List.of("edge1", "edge2", "edge3");
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    private static final Duration MEASURE_TIME = Duration.ofMinutes(3);
 
     /**
      * The minimum wait between two simulated path failures. Nodes probe faster for a few seconds
@@ -35,101 +32,20 @@ record ProbeBenchmark(Path manifests, int times, ProgressPrinter progress) imple
      */
     private static final Duration COOL_DOWN = Duration.ofSeconds(8);
 
-    private static final Pattern COUNTER_PATTERN = Pattern.compile("packets (\\d+) bytes (\\d+)");
-
-    /**
-     * The bytes that IPv4, UDP and ESP with AES-GCM add to a packet whose length is a multiple of
-     * four (RFC 3948, RFC 4106).
-     */
-    private static final int ESP_OVERHEAD = 20 + 8 + 8 + 8 + 4 + 16;
-
     @Override
     public List<Measurement> measure(GitCheckout build) {
         return build.measureLab(manifests, progress, this::measure);
     }
 
     private List<Measurement> measure(Lab lab) {
-        var idle = bytes(lab);
+        progress.print("waiting for " + EDGE + " to become idle");
+        await(lab, "direct");
+        Await.sleep(Duration.ofMinutes(1));
         try (var _ =
                 Pinger.start("cloud", lab.netns(EDGE + "-a"), null, lab.podAddress("cloud1-a"))) {
             Await.sleep(COOL_DOWN);
-            return Stream.concat(idle.stream(), measureDetection(lab).stream()).toList();
+            return measureDetection(lab);
         }
-    }
-
-    private List<Measurement> bytes(Lab lab) {
-        progress.print(
-                "waiting for "
-                        + EDGE
-                        + " to become idle, then counting its traffic for three minutes");
-        await(lab, "direct");
-        Await.sleep(Duration.ofMinutes(1));
-        lab.netns(EDGE).nft(counterRules("ipsec0") + counterRules("ipsec1"));
-        Await.sleep(MEASURE_TIME);
-        return Stream.of(
-                        rates(
-                                lab,
-                                "probes-ipsec1",
-                                PEERS.size(),
-                                "edge",
-                                "probe bytes to each edge"),
-                        rates(
-                                lab,
-                                "all-ipsec1",
-                                PEERS.size(),
-                                "edgeAll",
-                                "  including gossip and cluster membership"),
-                        rates(lab, "probes-ipsec0", 1, "connector", "probe bytes to the connector"),
-                        rates(
-                                lab,
-                                "all-ipsec0",
-                                1,
-                                "connectorAll",
-                                "  including gossip, cluster membership and reports"))
-                .flatMap(List::stream)
-                .toList();
-    }
-
-    /**
-     * Returns nftables rules that count the probe traffic and the total traffic on a tunnel
-     * interface. Pings larger than 200 bytes are MTU probes and are not counted. The table name
-     * starts with {@code selvedge}, because the node would send extra probes if it detected another
-     * program's table.
-     */
-    private static String counterRules(String device) {
-        return """
-        table inet selvedge-bench {
-            counter probes-%1$s {}
-            counter all-%1$s {}
-            chain %1$s {
-                type filter hook postrouting priority 500;
-                oifname != %1$s return
-                icmp type { echo-request, echo-reply } meta length > 200 return
-                counter name all-%1$s
-                meta l4proto icmp counter name probes-%1$s
-                meta l4proto { tcp, udp } th dport 9 counter name probes-%1$s
-                tcp sport 9 counter name probes-%1$s
-            }
-        }
-        """
-                .formatted(device);
-    }
-
-    private static List<Measurement> rates(
-            Lab lab, String counter, int peers, String name, String label) {
-        var listed =
-                lab.netns(EDGE)
-                        .runOrThrow("nft", "list", "counter", "inet", "selvedge-bench", counter);
-        var counted = COUNTER_PATTERN.matcher(listed).results().findFirst().orElseThrow();
-        double packets = Double.parseDouble(counted.group(1)) / peers / MEASURE_TIME.toSeconds();
-        double bytes = Double.parseDouble(counted.group(2)) / peers / MEASURE_TIME.toSeconds();
-        return List.of(
-                new Measurement(name, label, Unit.RATE, bytes),
-                new Measurement(
-                        name + "Wrapped",
-                        "    including ESP, UDP and IP headers",
-                        Unit.RATE,
-                        bytes + packets * ESP_OVERHEAD));
     }
 
     private List<Measurement> measureDetection(Lab lab) {
