@@ -125,13 +125,13 @@ class ManifestsCommandsTest {
                 .startsWith("edge1\n")
                 .containsPattern(
                         "- +filter +pair 10.244.1.0/24 10.244.4.0/24 +community line-1 \\(Community")
-                .containsPattern("- +route +path 10.244.4.0/24 dev ipsec1")
+                .containsPattern("- +route +route 10.244.4.0/24 table 219 dev ipsec1")
                 .doesNotContain("\nedge2");
 
         assertThat(run("diff", "--plan", communitiesWithoutEdge4().toString(), "-o", "json"))
                 .isZero();
         assertThat(JsonSchemas.violations("diff.schema.json", out.toString())).isEmpty();
-        assertThat(out.toString()).contains("path 10.244.4.0/24 dev ipsec1");
+        assertThat(out.toString()).contains("route 10.244.4.0/24 table 219 dev ipsec1");
         assertThat(run("diff", "--only", "edge9", communitiesWithoutEdge4().toString()))
                 .isEqualTo(ExitCode.NOT_FOUND.code());
     }
