@@ -60,5 +60,5 @@
   {{ . }}{{ end }}{{ end }}
 {{- end }}
 
-{{- /* The value is missing after an upgrade with --reuse-values from a release that did not have it. */}}
+{{- /* The value is missing if it is set to null. */}}
 {{- define "selvedge.authorityHeapMiB" }}{{ int (.Values.cluster.authorityHeapMiB | default 256) }}{{ end }}

@@ -41,7 +41,7 @@ metadata: { name: installed, namespace: selvedge }
 data: { release: {{ quote .Release.Name }} }
 {{- end }}
 ---
-# An uninstall DaemonSet left by an earlier release would remove this installation. This hook has
+# An uninstall DaemonSet left by a previous installation would remove this installation. This hook has
 # the same name, so Helm deletes the old DaemonSet. The hook runs on no node and is then deleted
 # too.
 apiVersion: apps/v1
