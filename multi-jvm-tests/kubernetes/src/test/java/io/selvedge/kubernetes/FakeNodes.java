@@ -15,11 +15,11 @@ import io.selvedge.kube.operator.Operator;
 import io.selvedge.kube.status.NodePollResult;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.testing.TestPayloads;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -133,7 +133,7 @@ final class FakeNodes implements Operator.Host {
 
     private static NodeGrant grant(String node) {
         var pods = Cidr.parse("10.245.%s.0/24".formatted(node.replaceAll("\\D", "")));
-        return TestPayloads.grant(
+        return new NodeGrant(
                 node,
                 new TreeSet<>(),
                 "",
@@ -145,7 +145,10 @@ final class FakeNodes implements Operator.Host {
                 new TreeSet<>(),
                 new TreeSet<>(),
                 new RecordPublicKey(Bytes.of(new byte[32])),
-                new IkeKey(Bytes.of(new byte[91])));
+                new IkeKey(Bytes.of(new byte[91])),
+                Bytes.EMPTY,
+                CloudToEdgePolicy.PODS_ONLY,
+                0);
     }
 
     @Override

@@ -7,14 +7,18 @@ import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.ClusterMembership;
 import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.ClusterSetExport;
+import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.ExportedService;
+import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.LocalPods;
+import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceExposure;
@@ -30,7 +34,6 @@ import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import io.selvedge.testing.TestCluster;
-import io.selvedge.testing.TestPayloads;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -104,13 +107,16 @@ public final class ImportFixture {
     void setCidrs(List<Cidr> pods, String... serviceCidrs) {
         var self = SHANGHAI.subject(0);
         var settings =
-                TestPayloads.settings(
+                new FabricSettings(
                         SHANGHAI.name(),
                         new TreeSet<>(pods),
                         new TreeSet<>(Stream.of(serviceCidrs).map(Cidr::parse).toList()),
                         Cidr.parse("100.71.0.0/16"),
                         new TreeMap<>(Map.of(self, List.of(SHANGHAI.publicAddress()))),
-                        1400);
+                        1400,
+                        CloudNetwork.NONE,
+                        ConnectorPorts.DEFAULT,
+                        FabricDns.DEFAULT);
         store(
                 SHANGHAI.authority()
                         .sign(

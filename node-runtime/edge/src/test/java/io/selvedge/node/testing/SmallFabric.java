@@ -2,8 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.testing;
 
+import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
@@ -26,7 +28,6 @@ import io.selvedge.replication.policy.PolicyPacker;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
-import io.selvedge.testing.TestPayloads;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -190,7 +191,7 @@ public final class SmallFabric {
                         ? List.of(Role.CLOUD, Role.CONNECTOR)
                         : List.of(Role.EDGE);
         var communities = node == 0 ? List.<String>of() : List.of("line");
-        return TestPayloads.grant(
+        return new NodeGrant(
                 "node" + node,
                 new TreeSet<>(roles),
                 node == 0 ? "cloud" : "plant",
@@ -202,7 +203,10 @@ public final class SmallFabric {
                 new TreeSet<>(communities),
                 new TreeSet<>(),
                 keys.get(node).recordKey(),
-                ikeKeys.get(node).ikeKey());
+                ikeKeys.get(node).ikeKey(),
+                Bytes.EMPTY,
+                CloudToEdgePolicy.PODS_ONLY,
+                0);
     }
 
     /** Returns the records of a policy snapshot with the index last, without adding them. */
