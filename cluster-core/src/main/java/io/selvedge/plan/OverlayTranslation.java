@@ -21,9 +21,6 @@ import java.util.stream.Collectors;
  *     need no translation
  */
 public record OverlayTranslation(AddressTranslation prefixes, SortedSet<Cidr> exposedPodCidrs) {
-    /** The text that starts the translation in the key of the {@link FilterResource.FixedRules}. */
-    public static final String KEY_WORD = "translate ";
-
     public OverlayTranslation {
         exposedPodCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(exposedPodCidrs));
     }
@@ -32,6 +29,6 @@ public record OverlayTranslation(AddressTranslation prefixes, SortedSet<Cidr> ex
     public String toString() {
         return prefixes.pairs().stream()
                 .map(pair -> pair.local() + "=" + pair.exposed())
-                .collect(Collectors.joining(",", KEY_WORD, " exposed " + exposedPodCidrs));
+                .collect(Collectors.joining(",", "translate ", " exposed " + exposedPodCidrs));
     }
 }

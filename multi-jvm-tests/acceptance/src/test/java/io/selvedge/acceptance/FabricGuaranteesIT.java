@@ -239,8 +239,9 @@ class FabricGuaranteesIT extends SharedDemoLab {
         long timesAddedBefore = timesRouteAdded("10.244.4.0/24");
         int driftsBefore = drifts("reconcile").size();
         var before = hostState();
-        var chain = fabric.run("edge1", "nft", "list", "chain", "inet", "selvedge", "backstop");
-        fabric.run("edge1", "nft", "flush", "chain", "inet", "selvedge", "backstop");
+        var chain =
+                fabric.run("edge1", "nft", "list", "chain", "inet", "selvedge", "cleartext_guard");
+        fabric.run("edge1", "nft", "flush", "chain", "inet", "selvedge", "cleartext_guard");
         fabric.run(
                 "edge1",
                 "ip",

@@ -24,6 +24,7 @@ import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.driver.ip.PathRouteDriver;
 import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.nft.BootFilter;
+import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.service.NftServiceTable;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.HostNetworkSettings;
@@ -37,7 +38,6 @@ import io.selvedge.plan.service.ServiceFrontend;
 import io.selvedge.plan.service.ServiceFrontend.Kind;
 import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +48,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Sends real packets between three clusters, using the real planner and drivers. The host relays
@@ -62,7 +61,7 @@ class OverlayNetnsIT {
     private static final OverlayCluster MEMBER = IPV6_FABRIC;
 
     private OverlayNetwork network;
-    private Path state;
+
     private Node hostConnector;
     private Node hostEdge;
     private Node connector;
@@ -73,9 +72,9 @@ class OverlayNetnsIT {
     private Node agent;
 
     @BeforeAll
-    void setUp(@TempDir Path directory) throws IOException {
-        state = directory;
-        network = new OverlayNetwork(directory, List.of(MEMBER, FLANNEL));
+    void setUp() throws IOException {
+
+        network = new OverlayNetwork(List.of(MEMBER, FLANNEL));
         hostConnector = network.add(HOST, CONNECTOR);
         hostEdge = network.add(HOST, EDGE);
         connector = network.add(MEMBER, CONNECTOR);
@@ -157,8 +156,7 @@ class OverlayNetnsIT {
         kinds.forEach((port, kind) -> frontends.add(frontend(kind, port, backends, port == 82)));
         frontends.add(frontend(Kind.NODE_PORT_FROM_TUNNEL, 30_083, backends, false));
         edge.host.exec("ip address add 192.0.2.9/32 dev lo");
-        try (var table =
-                inside(edge.host, () -> new NftServiceTable(edge.host.commands(), state))) {
+        try (var table = inside(edge.host, () -> new NftServiceTable(edge.host.commands()))) {
             table.sync(
                     Objects.requireNonNull(ServiceRulesNodeConfig.of(edge.plan)),
                     frontends::forEach);
@@ -168,7 +166,7 @@ class OverlayNetnsIT {
             assertThat(reachesHost(hostEdge, edge, false, 30_083)).as("a NodePort").isFalse();
             assertThat(reachesHost(edge, edge, false, 30_083)).as("a local pod").isTrue();
         } finally {
-            edge.host.exec("nft delete table " + NftServiceTable.TABLE);
+            edge.host.exec("nft delete table " + NftTableName.SERVICES.fullName());
             edge.host.exec("ip address del 192.0.2.9/32 dev lo");
         }
     }

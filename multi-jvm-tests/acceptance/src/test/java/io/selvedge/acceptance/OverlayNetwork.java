@@ -39,8 +39,6 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -64,12 +62,12 @@ final class OverlayNetwork implements AutoCloseable {
 
     private final List<NetworkNamespace> namespaces = new ArrayList<>();
     private final NetworkNamespace switches = namespace();
-    private final Path state;
+
     private final List<OverlayCluster> members;
 
     /** Creates the switches. Only the second member may use Flannel. */
-    OverlayNetwork(Path state, List<OverlayCluster> members) {
-        this.state = state;
+    OverlayNetwork(List<OverlayCluster> members) {
+
         this.members = members;
         for (var name : List.of("beijing", "shanghai", "suzhou", "wan", "flannel")) {
             switches.exec("ip link add %s up type bridge mcast_snooping 0".formatted(name));
@@ -210,8 +208,8 @@ final class OverlayNetwork implements AutoCloseable {
 
     private static <R extends HostResource> void reconcile(
             Driver<R> driver, SortedMap<String, PlannedResource<R>> desired) throws IOException {
-        driver.apply(HostResourceDiff.between(driver.observe(), desired));
-        var remaining = HostResourceDiff.between(driver.observe(), desired);
+        driver.apply(HostResourceDiff.between(driver.observe(desired), desired));
+        var remaining = HostResourceDiff.between(driver.observe(desired), desired);
         assertThat(remaining.add()).isEmpty();
         assertThat(remaining.remove()).allMatch(IpResource.Sysctl.class::isInstance);
     }
@@ -230,13 +228,13 @@ final class OverlayNetwork implements AutoCloseable {
         final OverlayCluster cluster;
         final int number;
         final Plan plan;
-        private final Path directory;
+
         private final IpDriver ip;
 
         private Node(OverlayCluster cluster, int number) throws IOException {
             this.cluster = cluster;
             this.number = number;
-            directory = Files.createDirectory(state.resolve(host.name()));
+
             ip =
                     new IpDriver(
                             host.commands(),
@@ -332,9 +330,7 @@ final class OverlayNetwork implements AutoCloseable {
             resources.values().removeIf(each -> each.resource() instanceof IpResource.ProbePod);
             reconcile(ip, resources);
             reconcile(filter(), desired.filter());
-            reconcile(
-                    new HostNatRulesDriver(host.commands(), directory),
-                    NodeAddressNatRules.of(desired));
+            reconcile(new HostNatRulesDriver(host.commands()), NodeAddressNatRules.of(desired));
         }
 
         /** Installs the overlay routes, given the next node for each cluster. */
@@ -383,7 +379,7 @@ final class OverlayNetwork implements AutoCloseable {
         }
 
         NftDriver filter() {
-            return new NftDriver(host.commands(), directory);
+            return new NftDriver(host.commands());
         }
 
         IpAddress podAddress(boolean v6) {

@@ -29,7 +29,6 @@ import java.net.DatagramSocket;
 import java.net.PortUnreachableException;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -40,7 +39,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Sends real packets between three clusters whose pods have equal addresses, using the real planner
@@ -71,8 +69,8 @@ class TranslationNetnsIT {
     }
 
     @BeforeAll
-    void setUp(@TempDir Path directory) throws IOException {
-        network = new OverlayNetwork(directory, List.of(MEMBER, FLANNEL));
+    void setUp() throws IOException {
+        network = new OverlayNetwork(List.of(MEMBER, FLANNEL));
         hostConnector = network.add(HOST, CONNECTOR);
         hostEdge = network.add(HOST, EDGE);
         connector = network.add(MEMBER, CONNECTOR);

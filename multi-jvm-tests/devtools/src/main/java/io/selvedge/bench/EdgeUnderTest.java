@@ -3,7 +3,7 @@
 package io.selvedge.bench;
 
 import io.selvedge.authority.files.RecordKeyFile;
-import io.selvedge.driver.nft.service.NftServiceTable;
+import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
@@ -94,7 +94,7 @@ final class EdgeUnderTest implements AutoCloseable {
 
     EdgeUnderTest stop() {
         lab.process(EDGE).kill();
-        lab.netns(EDGE).runOrThrow("nft", "delete table " + NftServiceTable.TABLE);
+        lab.netns(EDGE).runOrThrow("nft", "delete table " + NftTableName.SERVICES.fullName());
         return this;
     }
 
@@ -148,7 +148,7 @@ final class EdgeUnderTest implements AutoCloseable {
      */
     double reload() {
         var netns = lab.netns(EDGE);
-        var request = "delete table " + NftServiceTable.TABLE;
+        var request = "delete table " + NftTableName.SERVICES.fullName();
         double seconds = commits.untilServing(() -> netns.runOrThrow("nft", request));
         awaitIdle();
         return seconds;
@@ -195,7 +195,9 @@ final class EdgeUnderTest implements AutoCloseable {
      */
     void verifyKernelState() {
         var serviceMap =
-                lab.netns(EDGE).runOrThrow("nft", "list map " + NftServiceTable.TABLE + " to_tcp4");
+                lab.netns(EDGE)
+                        .runOrThrow(
+                                "nft", "list map " + NftTableName.SERVICES.fullName() + " to_tcp4");
         if (serviceMap.split(" \\. 8080", -1).length <= storedServices * SyntheticServices.PODS
                 || !Pattern.compile(
                                 SyntheticServices.clusterIp(lastChanged)

@@ -3,7 +3,7 @@
 package io.selvedge.bench;
 
 import io.selvedge.driver.netlink.Netlink;
-import io.selvedge.driver.nft.service.NftServiceTable;
+import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.Netns;
 import java.io.IOException;
@@ -64,7 +64,9 @@ record NftCommitCounter(Netlink netlink) implements AutoCloseable {
      */
     double untilServing(Runnable action) {
         try {
-            return seconds(action, () -> netlink.hasChain(INET, NftServiceTable.NAME, "services"));
+            return seconds(
+                    action,
+                    () -> netlink.hasChain(INET, NftTableName.SERVICES.shortName(), "services"));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }

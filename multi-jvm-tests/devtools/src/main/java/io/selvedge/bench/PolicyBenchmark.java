@@ -11,7 +11,7 @@ import static io.selvedge.bench.SyntheticPolicies.SERVER;
 
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.bench.SyntheticPolicies.Change;
-import io.selvedge.driver.nft.policy.NftPolicyTable;
+import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
@@ -260,7 +260,9 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
                 }
             }
         }
-        var table = lab.netns(EDGE).runOrThrow("nft", "list table inet " + NftPolicyTable.NAME);
+        var table =
+                lab.netns(EDGE)
+                        .runOrThrow("nft", "list table inet " + NftTableName.POLICY.shortName());
         var address = Pattern.compile(Pattern.quote(state.latestAddress().toString()) + "\\b");
         if (!address.matcher(table).find() || !isEnforced(lab, state)) {
             throw new LabException(

@@ -5,8 +5,10 @@ package io.selvedge.driver;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
+import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +32,14 @@ public interface Driver<R extends HostResource> {
      * read back completely may have another type than the planned resource with the same key.
      */
     Collection<? extends HostResource> observe() throws IOException;
+
+    /**
+     * Like {@link #observe()}, for a driver that can recognize a resource only if it is planned.
+     */
+    default Collection<? extends HostResource> observe(
+            SortedMap<String, PlannedResource<R>> desired) throws IOException {
+        return observe();
+    }
 
     /**
      * Describes foreign configuration on the host that prevents this driver's resources from

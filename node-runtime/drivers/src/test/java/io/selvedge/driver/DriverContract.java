@@ -54,7 +54,8 @@ public abstract class DriverContract<R extends HostResource> {
     }
 
     protected HostResourceDiff<R> diffTo(List<R> resources) throws IOException {
-        return HostResourceDiff.between(openDriver().observe(), desired(resources));
+        return HostResourceDiff.between(
+                openDriver().observe(desired(resources)), desired(resources));
     }
 
     /**
@@ -68,7 +69,9 @@ public abstract class DriverContract<R extends HostResource> {
     protected void assertApplied(List<R> resources) throws IOException {
         var driver = openDriver();
         for (int observation = 0; observation < 2; observation++) {
-            var diff = HostResourceDiff.between(driver.observe(), desired(resources));
+            var diff =
+                    HostResourceDiff.between(
+                            driver.observe(desired(resources)), desired(resources));
             assertThat(diff.add()).as("missing resources in observation %d", observation).isEmpty();
             assertThat(diff.remove())
                     .as("unexpected resources in observation %d", observation)

@@ -16,9 +16,9 @@ import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.driver.nft.NftDriver;
+import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.policy.NftPolicyTable;
 import io.selvedge.driver.nft.service.DnsFallbackTable;
-import io.selvedge.driver.nft.service.DnsNatTable;
 import io.selvedge.membership.EdgeSerializerConfig;
 import io.selvedge.membership.MailboxMonitor;
 import io.selvedge.model.Problem;
@@ -198,14 +198,15 @@ public final class Node implements LivenessCheck, AutoCloseable {
                         new DnsFallbackTable(host),
                         statusRegistry,
                         gap -> reporting.pastFault(DnsController.COMPONENT, gap));
-        kernel.onTableChange(DnsFallbackTable.NAME, _ -> dnsFallback.onTableChange());
+        kernel.onTableChange(
+                NftTableName.DNS_FALLBACK.shortName(), _ -> dnsFallback.onTableChange());
         var podDns =
                 new PodDnsMonitor(
                         host,
                         pods.probe(),
                         statusRegistry.problems(),
                         () -> kernel.changes() + kernel.foreignRuleChanges());
-        kernel.onTableChange(DnsNatTable.NAME, _ -> podDns.onTableChange());
+        kernel.onTableChange(NftTableName.DNS_NAT.shortName(), _ -> podDns.onTableChange());
         var dns =
                 new DnsController(
                         settings.dns(), settings.dataDir(), statusRegistry, dnsFallback, podDns);
@@ -247,7 +248,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
                         () -> Duration.ofNanos(System.nanoTime() - started),
                         cluster::clusterManager,
                         daemons.relay()::esp,
-                        new NftDriver(new CommandRunner(List.of()), settings.dataDir()));
+                        new NftDriver(new CommandRunner(List.of())));
         var http =
                 new MetricsServer(
                         statusRegistry,

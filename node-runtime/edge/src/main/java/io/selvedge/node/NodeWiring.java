@@ -17,6 +17,7 @@ import io.selvedge.driver.nft.HostNatRulesDriver;
 import io.selvedge.driver.nft.NftAlarm;
 import io.selvedge.driver.nft.NftBlockedPorts;
 import io.selvedge.driver.nft.NftDriver;
+import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.NodeAddressNatRules;
 import io.selvedge.driver.nft.TunnelPolicer;
 import io.selvedge.model.Cidr;
@@ -106,7 +107,7 @@ record NodeWiring(
                         forwarders,
                         new ProbeNamespace(commands, settings.probeNamespace()),
                         kernel::routingRevision);
-        var nft = new NftDriver(commands, settings.dataDir(), kernel::nftablesRevision);
+        var nft = new NftDriver(commands, kernel::nftablesRevision);
         var cni =
                 new CniDriver(
                         settings.cniConfDir(),
@@ -122,10 +123,7 @@ record NodeWiring(
         stages.add(ReconcileStage.dependent("cni", cni, Plan::cni));
         stages.add(
                 ReconcileStage.dependent(
-                        "hosts",
-                        new HostNatRulesDriver(
-                                commands, settings.dataDir(), kernel::nftablesRevision),
-                        NodeAddressNatRules::of));
+                        "hosts", new HostNatRulesDriver(commands), NodeAddressNatRules::of));
         Runnable suspectDrift = () -> core.accept(new NodeInput.DriftSuspected());
         kernel.onChange(suspectDrift);
         kernel.onForeignRule(probeRate::startFastMode);
@@ -242,7 +240,8 @@ record NodeWiring(
         kernel.onRuleDeleted(hostPorts::onRuleDeleted);
         var portConnections = new AtomicLong();
         kernel.onQuotaDepleted(
-                NftBlockedPorts.NAME,
+                NftTableName.MONITOR.shortName(),
+                NftBlockedPorts.QUOTA,
                 () -> {
                     portConnections.incrementAndGet();
                     statusRegistry.notifyChange();
@@ -264,7 +263,7 @@ record NodeWiring(
         var armed =
                 alarm.arm(
                         new CommandRunner(List.of()), () -> statusRegistry.host().plan(), listener);
-        kernel.onQuotaDepleted(alarm.tableName(), armed::fire);
+        kernel.onQuotaDepleted(NftTableName.MONITOR.shortName(), alarm.quota(), armed::fire);
         kernel.onChange(armed::rearm);
         return armed;
     }

@@ -7,6 +7,7 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.PolicyTable;
 import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.policy.NftPolicyTable;
 import io.selvedge.driver.pods.HostAttachmentSource;
 import io.selvedge.node.policy.PolicyActor;
@@ -26,7 +27,7 @@ record PolicyWiring(NodeSettings settings, KernelMonitor kernel) implements Poli
     @Override
     public PolicyTable openTable(Runnable touched, Runnable portsChanged) throws IOException {
         var table = new NftPolicyTable(new CommandRunner(List.of()), settings.dataDir());
-        kernel.onTableChange(NftPolicyTable.NAME, table.monitor(touched));
+        kernel.onTableChange(NftTableName.POLICY.shortName(), table.monitor(touched));
         // The probe pod is attached whenever the bridge is created, and a new bridge needs its
         // netfilter settings.
         kernel.onLinkChange(link -> {

@@ -5,6 +5,7 @@ package io.selvedge.node;
 import akka.actor.typed.Behavior;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ip.KernelMonitor;
+import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.service.NftServiceTable;
 import io.selvedge.driver.pods.HostPodSource;
 import io.selvedge.node.core.NodeInput;
@@ -48,11 +49,9 @@ final class ServicesWiring {
                 new ServicesActor.Dependencies(
                         serviceSettings.enabled(),
                         touched -> {
-                            var table =
-                                    new NftServiceTable(
-                                            new CommandRunner(List.of()), settings.dataDir());
+                            var table = new NftServiceTable(new CommandRunner(List.of()));
                             kernel.onTableChange(
-                                    NftServiceTable.NAME,
+                                    NftTableName.SERVICES.shortName(),
                                     sender -> {
                                         if (sender != table.port()) {
                                             touched.run();

@@ -130,8 +130,8 @@ public final class KernelMonitor implements AutoCloseable {
      * Registers a listener that runs on a monitor thread when a quota in the named nftables table
      * is depleted.
      */
-    public void onQuotaDepleted(String table, Runnable listener) {
-        quotaListeners.put(table, listener);
+    public void onQuotaDepleted(String table, String quota, Runnable listener) {
+        quotaListeners.put(table + " " + quota, listener);
     }
 
     /**
@@ -371,7 +371,8 @@ public final class KernelMonitor implements AutoCloseable {
                             event.kind() == NftEvent.Kind.RULES_DELETED
                                     && !table.startsWith(FILTER_TABLE),
                             RECONCILED_TABLES.contains(table));
-            case QUOTA_DEPLETED -> quotaListeners.getOrDefault(table, () -> {}).run();
+            case QUOTA_DEPLETED ->
+                    quotaListeners.getOrDefault(table + " " + event.quota(), () -> {}).run();
         }
     }
 

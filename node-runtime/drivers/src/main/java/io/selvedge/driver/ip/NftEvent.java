@@ -16,9 +16,10 @@ import org.jspecify.annotations.Nullable;
  * version in Debian 12 crashes.
  *
  * @param table the table name, without the family
+ * @param quota the name of a depleted quota; empty for other events
  * @param sender the netlink port ID of the process that made the change
  */
-record NftEvent(Kind kind, String table, int sender) {
+record NftEvent(Kind kind, String table, String quota, int sender) {
     /** The netlink attribute that contains the table name in every nftables message type. */
     private static final int TABLE_ATTRIBUTE = 1;
 
@@ -45,7 +46,11 @@ record NftEvent(Kind kind, String table, int sender) {
             var kind = kind(message.type() & 0xff, message.sender());
             if (kind != null) {
                 events.add(
-                        new NftEvent(kind, message.get(TABLE_ATTRIBUTE).text(), message.sender()));
+                        new NftEvent(
+                                kind,
+                                message.get(TABLE_ATTRIBUTE).text(),
+                                kind == Kind.QUOTA_DEPLETED ? message.get(2).text() : "",
+                                message.sender()));
             }
         }
         return events;

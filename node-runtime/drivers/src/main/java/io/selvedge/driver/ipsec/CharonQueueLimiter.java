@@ -4,7 +4,11 @@ package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.netlink.Libc;
+import io.selvedge.driver.nft.NftTable;
+import io.selvedge.driver.nft.NftTableName;
+import io.selvedge.driver.nft.Nftables;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -21,8 +25,6 @@ import org.slf4j.LoggerFactory;
  * daemon's packet rate, until none has exceeded that for a minute. A restart is the last resort.
  */
 public final class CharonQueueLimiter {
-    /** The nftables table that limits the UDP senders. */
-    public static final String TABLE = "inet selvedge-overload";
 
     private static final Logger LOG = LoggerFactory.getLogger(CharonQueueLimiter.class);
 
@@ -72,34 +74,32 @@ public final class CharonQueueLimiter {
             LOG.warn(
                     "the IKE daemon is overloaded; limiting each UDP sender to {} packets per second",
                     limit);
-            commands.run(script(limit), "nft", "-f", "-");
+            try (var nftables = new Nftables(commands)) {
+                nftables.replace(table(limit));
+            }
         }
     }
 
     /** Also limits the bytes, because one packet with segmentation offload has many datagrams. */
-    private static String script(long perSecond) {
-        var limits = new StringBuilder();
+    private static NftTable table(long perSecond) {
+        var limits = new ArrayList<String>();
         for (var rate :
                 List.of(perSecond + "/second burst 200 packets", perSecond + " kbytes/second")) {
             for (var family : List.of("ip", "ip6")) {
-                limits.append(
-                        "meter m%d { %s saddr timeout 1m limit rate over %s } update @limited { meta l4proto } drop\n"
-                                .formatted(limits.length(), family, rate));
+                limits.add(
+                        "meter m%d { %s saddr timeout 1m limit rate over %s } update @limited { meta l4proto } drop"
+                                .formatted(limits.size(), family, rate));
             }
         }
-        return """
-        add table %1$s
-        delete table %1$s
-        table %1$s {
-        set limited { type inet_proto; flags dynamic, timeout; timeout 1m; elements = { udp }; }
-        chain senders {
-        %2$s}
-        chain forward {
-        type filter hook forward priority 10; oifname "ipsec*" meta l4proto @limited goto senders
-        }
-        }
-        """
-                .formatted(TABLE, limits);
+        return NftTable.builder(NftTableName.OVERLOAD)
+                .set("limited", "type inet_proto; flags dynamic, timeout; timeout 1m")
+                .elements("limited", List.of("udp"))
+                .chain("senders", limits)
+                .baseChain(
+                        "forward",
+                        "filter hook forward priority 10",
+                        "oifname \"ipsec*\" meta l4proto @limited goto senders")
+                .build();
     }
 
     /** Records a number of loaded connections. Their memory stays resident after their removal. */

@@ -22,8 +22,6 @@ public final class Netlink implements AutoCloseable {
     private static final int NFT_GETTABLE = 10 << 8 | 1;
     private static final int NFT_GETCHAIN = 10 << 8 | 4;
     private static final int NFT_GETGEN = 10 << 8 | 16;
-    private static final int NFT_GETOBJ = 10 << 8 | 19;
-    private static final int NFT_OBJECT_COUNTER = 1;
 
     private static final int AF_NETLINK = 16;
     private static final int NETLINK_ROUTE = 0;
@@ -231,26 +229,6 @@ public final class Netlink implements AutoCloseable {
                         .message(NFT_GETCHAIN, NetlinkRequest.ACK, family, 0)
                         .text(1, table)
                         .text(3, chain));
-    }
-
-    /** Receives the name and the values of an nftables counter. */
-    @FunctionalInterface
-    public interface CounterReader {
-        void read(String name, long packets, long bytes);
-    }
-
-    /** Passes each named counter of an nftables table to a reader. A missing table has none. */
-    public void counters(int family, String table, CounterReader reader) throws IOException {
-        execute(
-                new NetlinkRequest()
-                        .message(NFT_GETOBJ, NetlinkRequest.DUMP, family, 0)
-                        .text(1, table)
-                        .number(3, NFT_OBJECT_COUNTER),
-                counter ->
-                        reader.read(
-                                counter.get(2).text(),
-                                ByteBuffer.wrap(counter.get(4).get(2).bytes()).getLong(),
-                                ByteBuffer.wrap(counter.get(4).get(1).bytes()).getLong()));
     }
 
     private boolean exists(NetlinkRequest request) throws IOException {

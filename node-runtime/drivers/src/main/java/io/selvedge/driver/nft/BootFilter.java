@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * The packet filter that a host loads at boot, before the node agent starts. It allows traffic
@@ -75,15 +74,14 @@ public record BootFilter(String script) implements HostResource {
 
     static SortedMap<String, PlannedResource<BootFilter>> of(
             List<PlannedResource<FilterResource>> inputs) {
-        var elements = new TreeSet<NftFilterElement>();
-        inputs.forEach(each -> NftFilterElement.of(each.resource()).forEach(elements::add));
+        var resources = inputs.stream().map(PlannedResource::resource).toList();
         var boot = new TreeMap<String, PlannedResource<BootFilter>>();
         for (var planned : inputs) {
             if (planned.resource() instanceof FixedRules skeleton) {
                 // The overlay does not exist at boot, and the host's nft may be too old for its
                 // sets.
                 var atBoot = skeleton.overlay() ? skeleton.inClusterSet(false, null) : skeleton;
-                var rules = new BootFilter(NftScript.replaceTable(atBoot, elements));
+                var rules = new BootFilter(FilterTable.of(atBoot, resources).replacementScript());
                 var reason =
                         new PlanReason(
                                 "the host fails closed from boot", planned.reason().records());

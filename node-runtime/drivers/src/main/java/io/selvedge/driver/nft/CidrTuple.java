@@ -5,7 +5,6 @@ package io.selvedge.driver.nft;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -13,10 +12,7 @@ import java.util.stream.Collectors;
  * The prefixes of one filter set element: either a single prefix, or a source and a destination
  * prefix, or an outer and an inner source. The first prefix determines the address family.
  */
-record CidrTuple(List<Cidr> sides) implements Comparable<CidrTuple> {
-    private static final Comparator<CidrTuple> ORDER =
-            Comparator.comparing((CidrTuple tuple) -> tuple.sides.getFirst())
-                    .thenComparing(tuple -> tuple.sides.getLast());
+record CidrTuple(List<Cidr> sides) {
 
     CidrTuple {
         sides = List.copyOf(sides);
@@ -84,25 +80,11 @@ record CidrTuple(List<Cidr> sides) implements Comparable<CidrTuple> {
         return remainder;
     }
 
-    /** Returns the prefix of the given shorter length that contains the given prefix. */
-    static Cidr widened(Cidr cidr, int length) {
-        byte[] bytes = cidr.base().bytes().toArray();
-        for (int bit = length; bit < cidr.length(); bit++) {
-            bytes[bit / 8] &= (byte) ~(0x80 >> bit % 8);
-        }
-        return new Cidr(IpAddress.of(bytes), length);
-    }
-
     private static List<Cidr> halves(Cidr whole) {
         int length = whole.length() + 1;
         byte[] upper = whole.base().bytes().toArray();
         upper[(length - 1) / 8] |= (byte) (0x80 >> (length - 1) % 8);
         return List.of(new Cidr(whole.base(), length), new Cidr(IpAddress.of(upper), length));
-    }
-
-    @Override
-    public int compareTo(CidrTuple other) {
-        return ORDER.compare(this, other);
     }
 
     /** Formats the tuple in nft syntax, for example {@code 10.0.0.0/8 . 10.1.0.0/16}. */

@@ -2,8 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import io.selvedge.driver.netlink.Netlink;
+import io.selvedge.driver.CommandRunner;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -23,13 +24,12 @@ public interface DropCounters {
      * the counters cannot be read. Uses netlink and starts no external program.
      */
     static @Nullable Long total() {
-        try (var netlink = new Netlink(0)) {
-            var total = new long[1];
-            netlink.counters(
-                    /* family= */ 1,
-                    "selvedge",
-                    (name, packets, _) -> total[0] += name.endsWith(SUFFIX) ? packets : 0);
-            return total[0];
+        try (var nftables = new Nftables(new CommandRunner(List.of()))) {
+            long total = 0;
+            for (var counter : nftables.counters(NftTableName.FILTER).entrySet()) {
+                total += counter.getKey().endsWith(SUFFIX) ? counter.getValue().packets() : 0;
+            }
+            return total;
         } catch (IOException unreadable) {
             return null;
         }

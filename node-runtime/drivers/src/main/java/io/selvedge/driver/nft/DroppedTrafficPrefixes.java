@@ -2,7 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
+import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
 
 /**
  * A source and destination prefix between which the packet filter dropped unauthorized traffic. The
@@ -24,12 +26,14 @@ public record DroppedTrafficPrefixes(Cidr from, Cidr to) {
      * Converts an nftables set element, which stores the first address of each prefix, into a
      * denied pair.
      */
-    static DroppedTrafficPrefixes of(CidrTuple element) {
+    static DroppedTrafficPrefixes of(NftElement element) {
+        int size = element.key().size() / 2;
         return new DroppedTrafficPrefixes(
-                prefix(element.sides().getFirst()), prefix(element.sides().getLast()));
+                prefix(element.keyPart(0, size)), prefix(element.keyPart(size, size)));
     }
 
-    private static Cidr prefix(Cidr first) {
-        return new Cidr(first.base(), first.isV6() ? V6_LENGTH : V4_LENGTH);
+    private static Cidr prefix(Bytes address) {
+        var first = new IpAddress(address);
+        return Cidr.of(first, first.isV6() ? V6_LENGTH : V4_LENGTH);
     }
 }

@@ -12,54 +12,37 @@ import java.util.Locale;
  * IPv6.
  */
 enum FilterSet {
-    PAIRS(0, 2),
-    OWN(1, 1),
-    CLUSTER(2, 1),
-    FABRIC(3, 1),
-    SERVICES(4, 1),
-    UNDERLAY(5, 1),
-    LAN(6, 1),
-    CLOUD(7, 1),
-    OPEN(8, 1),
-    REMOTE(9, 1),
+    ALLOWED_PAIRS,
+    OWN_PODS,
+    CLUSTER,
+    FABRIC,
+    SERVICES,
+    UNDERLAY,
+    LAN,
+    CLOUD_PODS,
+    OPEN_EDGES,
+    REMOTE,
     /** The senders of IPv4 packets through the overlay. The set's family is the outer family. */
-    IP_SENDERS(10, 2),
+    IP_SENDERS,
     /** The senders of IPv6 packets through the overlay. */
-    IP6_SENDERS(11, 2);
+    IP6_SENDERS;
 
-    /**
-     * The number that identifies this set in the nftables bookkeeping set, which records planned
-     * elements that overlap other elements (see {@link NftIntervalMerger}).
-     */
-    final int code;
-
-    final int sides;
-
-    FilterSet(int code, int sides) {
-        this.code = code;
-        this.sides = sides;
-    }
-
-    static FilterSet of(int code) {
-        for (var set : values()) {
-            if (set.code == code) {
-                return set;
-            }
-        }
-        throw new IllegalArgumentException("unknown filter set code " + code);
+    /** Returns whether an element has two prefixes. */
+    boolean hasPairs() {
+        return this == ALLOWED_PAIRS || listsSenders();
     }
 
     FilterResource resource(List<Cidr> cidrs) {
         return switch (this) {
-            case PAIRS -> new FilterResource.AllowedPair(cidrs.getFirst(), cidrs.getLast());
-            case OWN -> new FilterResource.OwnPods(cidrs.getFirst());
+            case ALLOWED_PAIRS -> new FilterResource.AllowedPair(cidrs.getFirst(), cidrs.getLast());
+            case OWN_PODS -> new FilterResource.OwnPods(cidrs.getFirst());
             case CLUSTER -> new FilterResource.ClusterCidr(cidrs.getFirst());
             case FABRIC -> new FilterResource.FabricCidr(cidrs.getFirst());
             case SERVICES -> new FilterResource.ServiceCidr(cidrs.getFirst());
             case UNDERLAY -> new FilterResource.Underlay(cidrs.getFirst());
             case LAN -> new FilterResource.Lan(cidrs.getFirst());
-            case CLOUD -> new FilterResource.CloudPods(cidrs.getFirst());
-            case OPEN -> new FilterResource.OpenEdge(cidrs.getFirst());
+            case CLOUD_PODS -> new FilterResource.CloudPods(cidrs.getFirst());
+            case OPEN_EDGES -> new FilterResource.OpenEdge(cidrs.getFirst());
             case REMOTE -> new FilterResource.RemoteCidr(cidrs.getFirst());
             case IP_SENDERS, IP6_SENDERS ->
                     new FilterResource.OverlaySender(cidrs.getFirst().base(), cidrs.getLast());

@@ -43,7 +43,7 @@ enum IkeRateLimit {
     /** The time in seconds for which a peer's IKE requests are delayed after it exceeds a limit. */
     static final int THROTTLE_SECONDS = 8;
 
-    static final String DELAY_CHAIN = "ike_waiting";
+    static final String DELAY_CHAIN = "ike_delay";
 
     /**
      * The nftables rules that delay an IKE request by dropping it and its early retransmissions. A
@@ -54,8 +54,8 @@ enum IkeRateLimit {
     static final List<String> DELAY_RULES =
             List.of(
                     "meta mark set @th,448,32",
-                    "meta mark != @waited add @waited { meta mark } add @waiting { meta mark }",
-                    "meta mark @waiting counter name \"ike_dropped\" drop",
+                    "meta mark != @ike_seen add @ike_seen { meta mark } add @ike_delayed { meta mark }",
+                    "meta mark @ike_delayed counter name \"ike_dropped\" drop",
                     "meta mark set 0");
 
     /**
@@ -79,7 +79,7 @@ enum IkeRateLimit {
 
     /** Returns the name, without the IP family, of the sets that track the rate per sender. */
     String set() {
-        return "ike" + name().toLowerCase(Locale.ROOT);
+        return "ike_" + name().toLowerCase(Locale.ROOT);
     }
 
     /**
@@ -103,7 +103,7 @@ enum IkeRateLimit {
 
     /**
      * Returns the rule that counts IKE responses against this limit, as a template for {@link
-     * NftRules#addForBothFamilies}.
+     * NftTable#forFamily}.
      */
     String responseRule() {
         return "%s%s update @%sN { IP daddr . udp dport limit rate over %d/minute burst %d packets } update @%sN { IP daddr . udp dport }"
@@ -118,7 +118,7 @@ enum IkeRateLimit {
 
     /**
      * Returns the rule that delays IKE requests from senders above this limit, as a template for
-     * {@link NftRules#addForBothFamilies}.
+     * {@link NftTable#forFamily}.
      */
     String requestRule() {
         return "%s IP saddr . udp sport @%sN goto %s"

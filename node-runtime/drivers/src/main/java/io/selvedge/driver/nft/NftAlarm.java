@@ -9,11 +9,13 @@ import io.selvedge.plan.IpResource;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,49 +24,18 @@ import org.slf4j.LoggerFactory;
  * Detects pod traffic and signs of packet loss with nftables quotas. The kernel sends a
  * notification when a quota is depleted, so no polling is needed while traffic is healthy.
  *
- * <p>Each alarm has its own table. On a kernel without quota support the alarm is unavailable, and
- * other checks must detect the problem.
+ * <p>The rules are in the {@link MonitorTable}. On a kernel without quota support the alarm is
+ * unavailable, and other checks must detect the problem.
  */
 public enum NftAlarm {
     /**
      * Fires when a packet passes a tunnel, unless it is a probe of a tunnel or from a cloud agent,
      * or is exempted by {@link #exemptions}.
      */
-    TRAFFIC(
-            "selvedge-traffic",
-            """
-            chain traffic {
-            	ip dscp 0x05 accept
-            	ip6 dscp 0x05 accept
-            	ip6 daddr ff00::/8 accept
-            	meta l4proto icmp ip length 33 accept
-            	meta l4proto icmpv6 ip6 length 13 accept
-            EXEMPTIONS
-            	quota name "first"
-            }
-            chain enters {
-            	type filter hook prerouting priority mangle; policy accept;
-            	iifname TUNNELS goto traffic
-            	iifname OVERLAY goto traffic
-            }
-            chain leaves {
-            	type filter hook postrouting priority mangle; policy accept;
-            	oifname TUNNELS goto traffic
-            	oifname OVERLAY goto traffic
-            }
-            """,
-            List.of()),
+    TRAFFIC,
 
     /** Fires when a pod retransmits the SYN of a TCP connection through a tunnel. */
-    UNANSWERED(
-            "selvedge-unanswered",
-            """
-            chain forward {
-            	type filter hook forward priority mangle; policy accept;
-            	tcp flags & (syn | ack) == syn oifname TUNNELS ct state new ct status confirmed quota name "first"
-            }
-            """,
-            List.of()),
+    UNANSWERED,
 
     /**
      * Fires when this host appears to drop the pings that it should relay from one tunnel to
@@ -77,36 +48,7 @@ public enum NftAlarm {
      * added only after the alarm fires, because any trace rule adds overhead to every chain on the
      * host.
      */
-    UNRELAYED(
-            "selvedge-unrelayed",
-            """
-            set stuck4 { type ipv4_addr . ipv4_addr; flags dynamic; timeout 1m; size 1024; }
-            set stuck6 { type ipv6_addr . ipv6_addr; flags dynamic; timeout 1m; size 1024; }
-            chain stuck {
-            	quota name "first"
-            }
-            chain relayed {
-            	ip saddr . ip daddr @stuck4 jump stuck
-            	ip6 saddr . ip6 daddr @stuck6 jump stuck
-            	update @stuck4 { ip saddr . ip daddr }
-            	update @stuck6 { ip6 saddr . ip6 daddr }
-            }
-            chain enters {
-            	type filter hook forward priority -400; policy accept;
-            	icmp type echo-request iifname TUNNELS oifname TUNNELS goto relayed
-            	icmpv6 type echo-request iifname TUNNELS oifname TUNNELS goto relayed
-            	icmp type echo-request ip length 33 oifname TUNNELS goto relayed
-            	icmpv6 type echo-request ip6 length 13 oifname TUNNELS goto relayed
-            	icmp type echo-reply ip length 33 iifname TUNNELS ct state established goto relayed
-            	icmpv6 type echo-reply ip6 length 13 iifname TUNNELS ct state established goto relayed
-            }
-            chain leaves {
-            	type filter hook postrouting priority 400; policy accept;
-            	icmp type { echo-request, echo-reply } delete @stuck4 { ip saddr . ip daddr }
-            	icmpv6 type { echo-request, echo-reply } delete @stuck6 { ip6 saddr . ip6 daddr }
-            }
-            """,
-            List.of("stuck limit rate 10/second meta nftrace set 1"));
+    UNRELAYED;
 
     /**
      * The payload size of a cloud agent's probes to edges, in bytes. It results in the IPv4 and
@@ -123,44 +65,96 @@ public enum NftAlarm {
     private static final Duration MIN_ALARM_INTERVAL = Duration.ofSeconds(30);
 
     /**
-     * The delay before the alarm's table is recreated, because the program that deleted it may
+     * The delay before the alarm's rules are reinstalled, because the program that deleted them may
      * still be making changes.
      */
     private static final Duration REARM_DELAY = Duration.ofSeconds(5);
 
-    private final String name;
-    private final String chains;
-
-    /** The nft script that inserts additional rules after the alarm has fired. */
-    private final String onFireRules;
-
-    NftAlarm(String name, String chains, List<String> onFireRules) {
-        this.onFireRules =
-                onFireRules.stream()
-                        .map(rule -> "insert rule inet %s %s\n".formatted(name, rule))
-                        .collect(Collectors.joining());
-        this.name = name;
-        this.chains = chains;
+    /** Returns the name of the alarm's quota, as it appears in the kernel's notifications. */
+    public String quota() {
+        return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Returns the family and name of the alarm's table, in nft(8) syntax. */
-    public String table() {
-        return "inet " + name;
+    private NftTable table(@Nullable Plan plan, boolean fired) {
+        var table = MonitorTable.builder().quota(quota());
+        var deplete = "quota name \"%s\"".formatted(quota());
+        return (switch (this) {
+                    case TRAFFIC -> addTrafficChains(table, exemptions(plan), deplete);
+                    case UNANSWERED ->
+                            table.chain(
+                                    "unanswered",
+                                    "tcp flags & (syn | ack) == syn oifname %s ct status confirmed %s"
+                                            .formatted(MonitorTable.TUNNELS, deplete));
+                    case UNRELAYED -> addRelayChains(table, fired, deplete);
+                })
+                .build();
+    }
+
+    private static NftTable.Builder addTrafficChains(
+            NftTable.Builder table, List<String> exemptions, String deplete) {
+        var rules =
+                new ArrayList<>(
+                        List.of(
+                                "IP dscp 0x05 return",
+                                "ip6 daddr ff00::/8 return",
+                                "meta l4proto icmp ip length 33 return",
+                                "meta l4proto icmpv6 ip6 length 13 return"));
+        rules.addAll(exemptions);
+        rules.add(deplete);
+        var devices = new ArrayList<>(HostNetworkSettings.TUNNEL_DEVICES);
+        devices.add(HostNetworkSettings.OVERLAY_DEVICE);
+        var jump = NftTable.anonymousSet(devices) + " jump traffic";
+        return table.chain("traffic", rules)
+                .chain("traffic_in", "iifname " + jump)
+                .chain("traffic_out", "oifname " + jump)
+                .baseChain("input", "filter hook input priority -400", "iifname " + jump);
+    }
+
+    private static NftTable.Builder addRelayChains(
+            NftTable.Builder table, boolean fired, String deplete) {
+        for (int family : List.of(4, 6)) {
+            table.set(
+                    "pending_pings" + family,
+                    "type ipv%d_addr . ipv%1$d_addr; flags dynamic; timeout 1m; size 1024"
+                            .formatted(family));
+            if (!fired) {
+                table.elements("pending_pings" + family, List.of());
+            }
+        }
+        var pings =
+                Stream.of(
+                        "icmp type echo-request iifname %1$s oifname %1$s",
+                        "icmpv6 type echo-request iifname %1$s oifname %1$s",
+                        "icmp type echo-request ip length 33 oifname %s",
+                        "icmpv6 type echo-request ip6 length 13 oifname %s",
+                        "icmp type echo-reply ip length 33 iifname %s ct state established",
+                        "icmpv6 type echo-reply ip6 length 13 iifname %s ct state established");
+        return table.chain(
+                        "unrelayed",
+                        fired
+                                ? List.of("limit rate 10/second meta nftrace set 1")
+                                : List.of(deplete))
+                .chain(
+                        "relayed_ping",
+                        "IP saddr . IP daddr @pending_pingsN jump unrelayed",
+                        "update @pending_pingsN { IP saddr . IP daddr }")
+                .chain(
+                        "unrelayed_forward",
+                        pings.map(match ->
+                                        match.formatted(MonitorTable.TUNNELS)
+                                                + " goto relayed_ping")
+                                .toList())
+                .chain(
+                        "unrelayed_postrouting",
+                        "icmp type { echo-request, echo-reply } delete @pending_pings4 { ip saddr . ip daddr }",
+                        "icmpv6 type { echo-request, echo-reply } delete @pending_pings6 { ip6 saddr . ip6 daddr }");
     }
 
     /**
-     * Returns the name of the alarm's table without the family, as it appears in the kernel's quota
-     * notifications.
-     */
-    public String tableName() {
-        return name;
-    }
-
-    /**
-     * Arms the alarm by installing its table after a short delay.
+     * Arms the alarm by installing its rules after a short delay.
      *
-     * @param plan supplies the current plan, or null, each time that the table is installed
-     * @param listener runs on its own thread when the alarm fires; the table is not reset until the
+     * @param plan supplies the current plan, or null, each time that the rules are installed
+     * @param listener runs on its own thread when the alarm fires; the quota is not reset until the
      *     listener returns
      */
     public Armed arm(CommandRunner commands, Supplier<@Nullable Plan> plan, Runnable listener) {
@@ -168,28 +162,31 @@ public enum NftAlarm {
     }
 
     /** Returns the rules that exempt the agent's own traffic and that of the probe pod. */
-    private static String exemptions(@Nullable Plan plan) {
-        var rules = new StringBuilder();
+    private static List<String> exemptions(@Nullable Plan plan) {
+        var rules = new ArrayList<String>();
         if (plan == null) {
-            return "";
+            return rules;
         }
         for (var planned : plan.filter().values()) {
             if (planned.resource() instanceof FilterResource.FabricCidr(var cidr)) {
-                rules.append(
-                        "%1$s saddr %2$s %1$s daddr %2$s accept\n"
-                                .formatted(cidr.isV6() ? "ip6" : "ip", cidr));
+                rules.add(
+                        NftTable.forFamily(
+                                "IP saddr %s IP daddr %1$s return".formatted(cidr), cidr.isV6()));
             }
         }
         for (var planned : plan.ip().values()) {
             if (planned.resource() instanceof IpResource.ProbePod(_, var cidrs)) {
-                cidrs.forEach(cidr ->
-                        rules.append(
-                                "%1$s saddr %2$s accept\n%1$s daddr %2$s accept\n"
-                                        .formatted(
-                                                cidr.isV6() ? "ip6" : "ip", cidr.probeAddress())));
+                for (var cidr : cidrs) {
+                    for (var side : List.of("saddr", "daddr")) {
+                        rules.add(
+                                NftTable.forFamily(
+                                        "IP %s %s return".formatted(side, cidr.probeAddress()),
+                                        cidr.isV6()));
+                    }
+                }
             }
         }
-        return rules.toString();
+        return rules;
     }
 
     Armed arm(
@@ -229,19 +226,19 @@ public enum NftAlarm {
          */
         public void fire() {
             if (firing.compareAndSet(false, true)) {
-                Thread.ofVirtual().name(name).start(this::runListener);
+                Thread.ofVirtual().name("alarm-" + quota()).start(this::runListener);
             }
         }
 
-        /** Returns whether the last attempt to install the alarm's table has succeeded. */
+        /** Returns whether the last attempt to install the alarm's rules has succeeded. */
         public boolean isInstalled() {
             return installed;
         }
 
         private void runListener() {
             try {
-                if (!onFireRules.isEmpty()) {
-                    load(onFireRules);
+                if (NftAlarm.this == UNRELAYED) {
+                    install(true);
                 }
                 listener.run();
             } finally {
@@ -251,52 +248,36 @@ public enum NftAlarm {
         }
 
         /**
-         * Schedules the alarm's table to be recreated, for example because another program may have
-         * deleted it.
+         * Schedules the alarm's rules to be reinstalled, for example because another program may
+         * have deleted them.
          */
         public void rearm() {
             if (rearmScheduled.compareAndSet(false, true)) {
                 long delayNanos = Math.max(nextArmAt - System.nanoTime(), rearmDelay.toNanos());
                 Thread.ofVirtual()
-                        .name(name)
+                        .name("alarm-" + quota())
                         .start(() -> {
                             LockSupport.parkNanos(delayNanos);
                             nextArmAt = System.nanoTime() + MIN_ALARM_INTERVAL.toNanos();
                             rearmScheduled.set(false);
                             if (!firing.get()) {
-                                installTable();
+                                installed = install(false);
                             }
                         });
             }
         }
 
-        private void installTable() {
-            var tunnels = "{ %s }".formatted(String.join(", ", HostNetworkSettings.TUNNEL_DEVICES));
-            var script =
-                    """
-                    add table %1$s
-                    delete table %1$s
-                    table %1$s {
-                    quota first { over 1 bytes }
-                    %2$s}
-                    """
-                            .formatted(
-                                    table(),
-                                    chains.replace("TUNNELS", tunnels)
-                                            .replace("OVERLAY", HostNetworkSettings.OVERLAY_DEVICE)
-                                            .replace("EXEMPTIONS", exemptions(plan.get())));
-            installed = load(script);
-        }
-
-        private boolean load(String script) {
-            try {
-                commands.run(script, "nft", "-f", "-");
+        private boolean install(boolean fired) {
+            try (var nftables = new Nftables(commands)) {
+                nftables.install(table(plan.get(), fired));
+                if (!fired) {
+                    nftables.resetQuota(NftTableName.MONITOR, quota());
+                }
                 return true;
             } catch (IOException failed) {
                 LOG.atInfo().log(
-                        "failed to install the optional nftables table {}, continuing"
-                                + " without it: {}",
-                        name,
+                        "failed to install the optional nftables rules of the alarm '{}', continuing without them: {}",
+                        quota(),
                         failed.getMessage());
                 return false;
             }

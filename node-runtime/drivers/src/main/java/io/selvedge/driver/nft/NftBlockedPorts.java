@@ -6,6 +6,7 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -19,21 +20,17 @@ import java.util.regex.Pattern;
  * drops. It observes real connections, because the host cannot create a test packet that arrives on
  * its uplink.
  *
- * <p>The first packet of a connection adds its destination to the set {@code pending} before the
- * forward chains, and moves the destination to the set {@code passed} after them. A port that is in
- * both sets is not blocked: the firewall only restricts its clients.
+ * <p>The first packet of a connection adds its destination to the set {@code pending_ports} before
+ * the forward chains, and moves the destination to the set {@code passed_ports} after them. A port
+ * that is in both sets is not blocked: the firewall only restricts its clients.
  */
 public record NftBlockedPorts(CommandRunner commands, String bridge) {
 
-    /** The name of the table, as it appears in the kernel's quota notifications. */
-    public static final String NAME = "selvedge-ports";
+    /** The name of the quota, as it appears in the kernel's notifications. */
+    public static final String QUOTA = "ports";
 
-    public static final String TABLE = "inet " + NAME;
-
-    private static final Pattern SET =
-            Pattern.compile("(?s)set (pending|passed)[46] \\{(.*?)\n\t}");
-    private static final Pattern ELEMENT = Pattern.compile("([0-9a-f.:]+) \\. (\\d+) \\. (\\d+)");
-
+    private static final String PENDING = "pending_ports";
+    private static final String PASSED = "passed_ports";
     private static final Pattern FORWARD_CHAIN =
             Pattern.compile(
                     "(?m)^table (\\w+ \\S+) \\{|chain (\\S+) \\{\\s+type filter hook forward .*");
@@ -47,6 +44,15 @@ public record NftBlockedPorts(CommandRunner commands, String bridge) {
      */
     public record PodPort(IpAddress pod, int protocol, int port) {
 
+        private static PodPort decode(NftElement element) {
+            int size = element.key().size() - 8;
+            var key = ByteBuffer.wrap(element.key().toArray());
+            return new PodPort(
+                    new IpAddress(element.keyPart(0, size)),
+                    Byte.toUnsignedInt(key.get(size)),
+                    key.getChar(size + 4));
+        }
+
         /** Returns the name of the protocol, in nft(8) syntax. */
         public String protocolName() {
             return PROTOCOLS.getOrDefault(protocol, Integer.toString(protocol));
@@ -54,31 +60,25 @@ public record NftBlockedPorts(CommandRunner commands, String bridge) {
     }
 
     /**
-     * Returns the blocked ports, and installs the table if it is missing. After this call, the next
-     * connection to a published port depletes the table's quota, which the kernel announces.
+     * Returns the blocked ports, and installs the rules if they are missing. After this call, the
+     * next connection to a published port depletes a quota, which the kernel announces.
      */
     public Set<PodPort> read() throws IOException {
-        var reset = List.of("nft", "reset quota %s first".formatted(TABLE));
-        if (commands.attempt(Map.of(), "", reset).exit() != 0) {
-            install();
-            return Set.of();
-        }
-        var pending = new HashSet<PodPort>();
-        var passed = new HashSet<PodPort>();
-        var sets = SET.matcher(commands.run("", "nft", "--numeric", "list table " + TABLE));
-        while (sets.find()) {
-            var element = ELEMENT.matcher(sets.group(2));
-            while (element.find()) {
-                (sets.group(1).equals("pending") ? pending : passed)
-                        .add(
-                                new PodPort(
-                                        IpAddress.parse(element.group(1)),
-                                        Integer.parseInt(element.group(2)),
-                                        Integer.parseInt(element.group(3))));
+        try (var nftables = new Nftables(commands)) {
+            var table = table();
+            if (!nftables.isInstalled(table)) {
+                nftables.install(table);
             }
+            nftables.resetQuota(NftTableName.MONITOR, QUOTA);
+            var blocked = new HashSet<PodPort>();
+            for (int family : List.of(4, 6)) {
+                var pending =
+                        new HashSet<>(nftables.elements(NftTableName.MONITOR, PENDING + family));
+                nftables.elements(NftTableName.MONITOR, PASSED + family).forEach(pending::remove);
+                pending.forEach(element -> blocked.add(PodPort.decode(element)));
+            }
+            return blocked;
         }
-        pending.removeAll(passed);
-        return pending;
     }
 
     /**
@@ -86,20 +86,20 @@ public record NftBlockedPorts(CommandRunner commands, String bridge) {
      * the given blocked ports.
      */
     public void forget(Collection<PodPort> blocked) throws IOException {
-        var script =
-                new StringBuilder(
-                        "flush set %1$s passed4\nflush set %1$s passed6\n".formatted(TABLE));
-        for (var each : blocked) {
-            // Deleting an element that has expired would fail the whole transaction.
-            for (var verb : List.of("add", "delete")) {
-                script.append(
-                        "%s element %s pending%d"
-                                .formatted(verb, TABLE, each.pod().isV6() ? 6 : 4));
-                script.append(
-                        " { %s . %d . %d }\n".formatted(each.pod(), each.protocol(), each.port()));
+        try (var nftables = new Nftables(commands)) {
+            var transaction = new NftTransaction();
+            for (int family : List.of(4, 6)) {
+                var pending =
+                        nftables.elements(NftTableName.MONITOR, PENDING + family).stream()
+                                .filter(each -> blocked.contains(PodPort.decode(each)));
+                transaction.deleteElementsIfPresent(
+                        NftTableName.MONITOR, PENDING + family, pending.toList());
+                transaction.flushSet(NftTableName.MONITOR, PASSED + family);
+            }
+            if (nftables.isInstalled(table())) {
+                nftables.commit(transaction);
             }
         }
-        commands.attempt(Map.of(), script.toString(), List.of("nft", "-f", "-"));
     }
 
     /**
@@ -125,44 +125,24 @@ public record NftBlockedPorts(CommandRunner commands, String bridge) {
         return chains;
     }
 
-    private void install() throws IOException {
-        var sets = new StringBuilder();
-        var entering = new StringBuilder();
-        var leaving = new StringBuilder();
+    private NftTable table() {
+        var table = MonitorTable.builder().quota(QUOTA);
         for (int family : List.of(4, 6)) {
-            for (var set : List.of("pending", "passed")) {
-                sets.append(
-                        ("set %s%d { type ipv%2$d_addr . inet_proto . inet_service;"
-                                        + " flags dynamic; timeout %s; size 1024; }\n")
-                                .formatted(set, family, set.equals("pending") ? "10m" : "24h"));
-            }
-            var key =
-                    "{ %s daddr . meta l4proto . th dport }".formatted(family == 6 ? "ip6" : "ip");
-            entering.append("update @pending%d %s\n".formatted(family, key));
-            leaving.append("update @passed%d %s\n".formatted(family, key));
-            leaving.append("delete @pending%d %s\n".formatted(family, key));
+            var type =
+                    "type ipv%d_addr . inet_proto . inet_service; flags dynamic; size 1024"
+                            .formatted(family);
+            table.set(PENDING + family, type + "; timeout 10m")
+                    .set(PASSED + family, type + "; timeout 24h");
         }
         var published =
-                ("ct state new ct status dnat oifname \"%s\" iifname != { \"%1$s\", %s }"
-                                + " meta iif != 0 meta l4proto { tcp, udp, sctp }")
+                "ct status dnat oifname \"%s\" iifname != { \"%1$s\", %s } meta iif != 0 meta l4proto { tcp, udp, sctp } goto "
                         .formatted(bridge, String.join(", ", HostNetworkSettings.TUNNEL_DEVICES));
-        commands.run(
-                """
-                table %1$s {
-                quota first { over 1 bytes }
-                %2$s
-                chain entering {
-                %3$s quota name "first"
-                }
-                chain leaving {
-                %4$s}
-                chain before { type filter hook forward priority -400; %5$s goto entering; }
-                chain after { type filter hook postrouting priority 400; %5$s goto leaving; }
-                }
-                """
-                        .formatted(TABLE, sets, entering, leaving, published),
-                "nft",
-                "-f",
-                "-");
+        var key = "N { IP daddr . meta l4proto . th dport }";
+        return table.chain(
+                        "port_pending", "update @" + PENDING + key, "quota name \"" + QUOTA + "\"")
+                .chain("port_passed", "update @" + PASSED + key, "delete @" + PENDING + key)
+                .chain("ports_forward", published + "port_pending")
+                .chain("ports_postrouting", published + "port_passed")
+                .build();
     }
 }

@@ -5,11 +5,11 @@ package io.selvedge.driver.nft;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.Cidr;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 
 /**
  * Counts selected packets when they enter the host's netfilter hooks and when they leave them,
@@ -19,17 +19,8 @@ import java.util.regex.Pattern;
  */
 public final class NftCheckpoints implements AutoCloseable {
 
-    /** The table for the check of traffic from pods to addresses outside the fabric. */
-    public static final String EGRESS_TABLE = "inet selvedge-egress";
-
-    /** The table for the check of gossip traffic. */
-    public static final String GOSSIP_TABLE = "inet selvedge-gossip";
-
-    private static final Pattern COUNTER =
-            Pattern.compile("counter packets (\\d+) bytes \\d+ comment \"(\\w+ \\d+)\"");
-
-    private final CommandRunner commands;
-    private final String table;
+    private final Nftables nftables;
+    private final NftTableName table;
     private final List<Selector> selectors;
 
     /**
@@ -65,8 +56,8 @@ public final class NftCheckpoints implements AutoCloseable {
      */
     public record Counts(long entered, long forwarded, long unchanged, long translated) {}
 
-    private NftCheckpoints(CommandRunner commands, String table, List<Selector> selectors) {
-        this.commands = commands;
+    private NftCheckpoints(Nftables nftables, NftTableName table, List<Selector> selectors) {
+        this.nftables = nftables;
         this.table = table;
         this.selectors = List.copyOf(selectors);
     }
@@ -78,73 +69,70 @@ public final class NftCheckpoints implements AutoCloseable {
      */
     public static NftCheckpoints open(
             CommandRunner commands,
-            String table,
+            NftTableName name,
             List<Selector> selectors,
             List<Selector> requireNat)
             throws IOException {
-        var entered = new StringBuilder();
-        var forwarded = new StringBuilder();
-        var left = new StringBuilder();
-        var discarded = new StringBuilder();
-        requireNat.forEach(each -> discarded.append(each.unchanged() + " drop\n"));
+        var table = NftTable.builder(name);
+        var entered = new ArrayList<String>();
+        var forwarded = new ArrayList<String>();
+        var left = new ArrayList<String>();
+        var discarded = new ArrayList<String>();
+        requireNat.forEach(each -> discarded.add(each.unchanged() + " drop"));
         for (int i = 0; i < selectors.size(); i++) {
             var each = selectors.get(i);
-            var rule = "%s counter comment \"%s " + i + "\"\n";
-            entered.append(rule.formatted(each.unchanged(), "entered"));
-            forwarded.append(rule.formatted(each.unchanged(), "forwarded"));
-            left.append(rule.formatted(each.unchanged(), "unchanged"));
-            left.append(rule.formatted(each.translated(), "translated"));
+            entered.add(count(table, each.unchanged(), "entered" + i));
+            forwarded.add(count(table, each.unchanged(), "forwarded" + i));
+            left.add(count(table, each.unchanged(), "unchanged" + i));
+            left.add(count(table, each.translated(), "translated" + i));
             if (each.discard()) {
-                discarded.append(each.unchanged() + " drop\n" + each.translated() + " drop\n");
+                discarded.addAll(List.of(each.unchanged() + " drop", each.translated() + " drop"));
             }
         }
+        left.addAll(discarded);
         // The last chains run after those of NftPacketTracer, so that a trace shows discarded
         // packets as sent.
-        commands.run(
-                """
-                add table %1$s
-                delete table %1$s
-                table %1$s {
-                chain first {
-                %2$s}
-                chain last {
-                %4$s%5$s}
-                chain prerouting { type filter hook prerouting priority -400; jump first; }
-                chain output { type filter hook output priority -400; jump first; }
-                chain forward { type filter hook forward priority -400
-                %3$s}
-                chain postrouting { type filter hook postrouting priority 410; jump last; }
-                chain input { type filter hook input priority 410; jump last; }
-                }
-                """
-                        .formatted(table, entered, forwarded, left, discarded),
-                "nft",
-                "-f",
-                "-");
-        return new NftCheckpoints(commands, table, selectors);
+        table.baseChain("prerouting", "filter hook prerouting priority -400", entered)
+                .baseChain("output", "filter hook output priority -400", entered)
+                .baseChain("forward", "filter hook forward priority -400", forwarded)
+                .baseChain("postrouting", "filter hook postrouting priority 410", left)
+                .baseChain("input", "filter hook input priority 410", left);
+        var nftables = new Nftables(commands);
+        try {
+            nftables.replace(table.build());
+        } catch (IOException failed) {
+            nftables.close();
+            throw failed;
+        }
+        return new NftCheckpoints(nftables, name, selectors);
+    }
+
+    private static String count(NftTable.Builder table, String match, String counter) {
+        table.counter(counter);
+        return match + " counter name \"" + counter + "\"";
     }
 
     /** Returns the counts so far, by selector. */
     public Map<Selector, Counts> read() throws IOException {
         var packets = new HashMap<String, Long>();
-        COUNTER.matcher(commands.run("", "nft", "list table " + table))
-                .results()
-                .forEach(each -> packets.put(each.group(2), Long.valueOf(each.group(1))));
+        nftables.counters(table).forEach((name, counter) -> packets.put(name, counter.packets()));
         var counts = new LinkedHashMap<Selector, Counts>();
         for (int i = 0; i < selectors.size(); i++) {
             counts.put(
                     selectors.get(i),
                     new Counts(
-                            packets.getOrDefault("entered " + i, 0L),
-                            packets.getOrDefault("forwarded " + i, 0L),
-                            packets.getOrDefault("unchanged " + i, 0L),
-                            packets.getOrDefault("translated " + i, 0L)));
+                            packets.getOrDefault("entered" + i, 0L),
+                            packets.getOrDefault("forwarded" + i, 0L),
+                            packets.getOrDefault("unchanged" + i, 0L),
+                            packets.getOrDefault("translated" + i, 0L)));
         }
         return counts;
     }
 
     @Override
     public void close() throws IOException {
-        commands.attempt(Map.of(), "", List.of("nft", "delete table " + table));
+        try (nftables) {
+            nftables.delete(table);
+        }
     }
 }

@@ -11,7 +11,7 @@ import java.util.Map;
 /**
  * Runs nft(8). No other class starts that program. Thread-safe.
  *
- * <p>Selvedge's own tables are managed through {@code Nftables}. The listings are for diagnostics,
+ * <p>Selvedge's own tables are managed through {@link Nftables}. The listings are for diagnostics,
  * which show the rules of other programs.
  */
 public record NftCommand(CommandRunner commands) {

@@ -7,71 +7,67 @@ import io.selvedge.driver.Driver;
 import io.selvedge.driver.KernelReadCache;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.FilterResource.FixedRules;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.OpaqueResource;
+import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.SortedSet;
+import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reconciles the packet filter table {@code inet selvedge} through nft(8).
+ * Reconciles the packet filter table {@code inet selvedge}.
  *
- * <p>Each diff is applied as one transaction. Set elements are updated individually. A change to
- * the chains replaces the whole table atomically, so the filter is never absent. The drop counters
+ * <p>Each diff is one transaction, so the filter is never absent. The driver remembers the set
+ * elements, and reads them again only if another program may have changed them. The drop counters
  * may be read from any thread.
  */
 public final class NftDriver implements Driver<FilterResource>, DropCounters {
-    private static final int NFPROTO_INET = 1;
-
-    /** The number of attempts to read the counters while other programs change nftables. */
-    private static final int MAX_READ_ATTEMPTS = 10;
-
-    private static final List<String> LIST_TABLE_COMMAND =
-            List.of("nft", "-s", "-j", "list", "table", "inet", "selvedge");
-
-    /**
-     * The placeholder resource key that {@link #observe} reports when the filter's chains differ
-     * from the recorded fingerprint, or no fingerprint exists. It matches no planned resource, so
-     * reconciliation rewrites the table.
-     */
-    private static final String ALTERED_KEY = "skeleton altered";
+    /** Stands for rules or elements that only a rewrite of the table can remove. */
+    static final HostResource UNKNOWN_RULES = new OpaqueResource("unknown filter rules");
 
     private final CommandRunner commands;
-    private final FilterFingerprint fingerprint;
+    private final KernelReadCache<InstalledFilter> cache;
+    private @Nullable InstalledFilter known;
 
-    /**
-     * The table read by the last call to {@link #observe}. The next diff reuses it, because listing
-     * thousands of elements takes half a second.
-     */
-    private @Nullable NftTable observed;
+    /** The filter in the kernel. */
+    private static final class InstalledFilter {
+        final NftElementIndex elements = new NftElementIndex();
+        @Nullable InstalledNftTable table;
 
-    private final KernelReadCache<Optional<NftTable>> listing;
+        /** The planned rules that the table was found to have, if any. */
+        @Nullable FixedRules rules;
 
-    /** Creates a driver that lists the table every time. */
-    public NftDriver(CommandRunner commands, Path stateDir) {
-        this(commands, stateDir, KernelReadCache.UNMONITORED);
+        /** Whether another program has added an element that no plan can contain. */
+        boolean hasInvalidElements;
+
+        /** The nftables generation number for which this object is valid. */
+        int generation;
+    }
+
+    /** Creates a driver that reads the table again after a change to any table. */
+    public NftDriver(CommandRunner commands) {
+        this(commands, KernelReadCache.UNMONITORED);
     }
 
     /**
-     * Creates a driver that lists the table again only after it has changed.
+     * Creates a driver that ignores changes to other tables.
      *
      * @param revision changes with the table, as {@link KernelReadCache} requires
      */
-    public NftDriver(CommandRunner commands, Path stateDir, LongSupplier revision) {
-        this.listing = new KernelReadCache<>(revision);
+    public NftDriver(CommandRunner commands, LongSupplier revision) {
         this.commands = commands;
-        this.fingerprint = new FilterFingerprint(stateDir);
+        this.cache = new KernelReadCache<>(revision);
     }
 
     @Override
@@ -81,18 +77,48 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
 
     @Override
     public List<HostResource> observe() throws IOException {
-        var installed = new ArrayList<HostResource>();
-        var listed = list();
-        observed = listed.orElse(null);
-        if (listed.isPresent()) {
-            var table = listed.get();
-            table.cover().planned().forEach(each -> installed.add(each.resource()));
-            var installedKey = fingerprint.installedKey(table);
-            if (table.hasChains()) {
-                installed.add(new OpaqueResource(installedKey.orElse(ALTERED_KEY)));
-            }
+        return observe(new TreeMap<>());
+    }
+
+    /**
+     * A planned element exists if the installed elements match all of its packets, and an installed
+     * element is surplus if it matches a packet that no planned element matches.
+     */
+    @Override
+    public List<HostResource> observe(SortedMap<String, PlannedResource<FilterResource>> desired)
+            throws IOException {
+        var found = new ArrayList<HostResource>();
+        var installed = installed();
+        var table = installed.table;
+        if (table == null) {
+            return found;
         }
-        return installed;
+        var rules = fixedRules(desired.values());
+        boolean current =
+                !desired.isEmpty()
+                        && !installed.hasInvalidElements
+                        && ((rules != null && rules.equals(installed.rules))
+                                || table.matches(FilterTable.of(rules, List.of())));
+        installed.rules = current ? rules : null;
+        if (!current) {
+            found.add(UNKNOWN_RULES);
+        } else if (rules != null) {
+            found.add(rules);
+        }
+        var planned = new NftElementIndex();
+        elements(desired.values()).forEach(planned::add);
+        var surplus = installed.elements.elements().filter(each -> !planned.covers(each)).toList();
+        // A planned element that only surplus elements cover must be added when these are removed.
+        surplus.forEach(installed.elements::remove);
+        desired.values()
+                .forEach(each -> {
+                    if (NftFilterElement.of(each.resource()).anyMatch(installed.elements::covers)) {
+                        found.add(each.resource());
+                    }
+                });
+        surplus.forEach(installed.elements::add);
+        surplus.forEach(each -> found.add(each.resource()));
+        return found;
     }
 
     @Override
@@ -100,33 +126,107 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
         if (diff.isEmpty()) {
             return;
         }
-        var skeleton = skeleton(diff);
-        boolean losesSkeleton = !diff.removed(OpaqueResource.class).isEmpty();
-        boolean replaces = skeleton != null || losesSkeleton;
-        if (replaces && observed != null) {
-            listing.clear(); // The new table inherits the counters, which change without an event.
-        }
-        var table = observed == null || replaces ? list() : Optional.of(observed);
-        observed = null;
-        var planned = new TreeSet<NftFilterElement>();
-        table.ifPresent(each -> planned.addAll(each.cover().planned()));
+        var installed = installed();
+        known = null;
+        cache.clear();
+        var changes = new HashMap<NftFilterElement, Boolean>();
         diff.removed(FilterResource.class).stream()
                 .flatMap(NftFilterElement::of)
-                .forEach(planned::remove);
-        diff.add().stream()
-                .flatMap(each -> NftFilterElement.of(each.resource()))
-                .forEach(planned::add);
-        if (replaces) {
-            replace(table, skeleton, planned);
-        } else if (table.isPresent() && table.get().isComplete()) {
-            change(table.get(), planned);
-        } else if (table.isPresent() && table.get().hasChains()) {
-            throw new IOException(
-                    "another program is modifying the nftables table inet selvedge;"
-                            + " the update must be retried");
-        } else {
-            replace(table, null, planned);
+                .filter(installed.elements::remove)
+                .forEach(each -> changes.put(each, false));
+        installed.elements.merge(
+                elements(diff.add()),
+                (element, added) -> changes.merge(element, added, (_, _) -> null));
+        var rules = fixedRules(diff.add());
+        try (var nftables = new Nftables(commands)) {
+            if (rules == null
+                    && installed.table != null
+                    && !diff.remove().contains(UNKNOWN_RULES)) {
+                update(nftables, installed, changes);
+            } else if (rules == null && installed.elements.elements().findAny().isEmpty()) {
+                nftables.delete(NftTableName.FILTER);
+            } else {
+                nftables.install(FilterTable.of(rules, installed.elements));
+            }
         }
+    }
+
+    /** Adds the elements that are mapped to true, and deletes the others. */
+    private void update(
+            Nftables nftables, InstalledFilter installed, Map<NftFilterElement, Boolean> changes)
+            throws IOException {
+        var transaction = new NftTransaction();
+        bySet(changes, false)
+                .forEach((set, all) -> transaction.deleteElements(NftTableName.FILTER, set, all));
+        bySet(changes, true)
+                .forEach((set, all) -> transaction.addElements(NftTableName.FILTER, set, all));
+        try {
+            installed.generation += nftables.commit(transaction) > 0 ? 1 : 0;
+            known = installed;
+        } catch (Netlink.RejectedException otherElements) {
+            if (installed.rules == null) {
+                throw otherElements;
+            }
+            nftables.install(FilterTable.of(installed.rules, installed.elements));
+        }
+    }
+
+    private static Map<String, List<NftElement>> bySet(
+            Map<NftFilterElement, Boolean> changes, boolean added) {
+        return changes.entrySet().stream()
+                .filter(each -> each.getValue() == added)
+                .map(Map.Entry::getKey)
+                .collect(
+                        Collectors.groupingBy(
+                                NftFilterElement::setName,
+                                Collectors.mapping(NftFilterElement::encode, Collectors.toList())));
+    }
+
+    private InstalledFilter installed() throws IOException {
+        return cache.get(() -> {
+            try (var nftables = new Nftables(commands)) {
+                int generation = nftables.netlink().generation();
+                if (known == null || known.generation != generation) {
+                    known = null;
+                    known = readFilter(nftables);
+                    known.generation = generation;
+                }
+                return known;
+            }
+        });
+    }
+
+    private static InstalledFilter readFilter(Nftables nftables) throws IOException {
+        var filter = new InstalledFilter();
+        filter.table = nftables.read(NftTableName.FILTER);
+        for (var set : FilterSet.values()) {
+            for (boolean v6 : List.of(false, true)) {
+                for (var element : nftables.elements(NftTableName.FILTER, set.nftName(v6))) {
+                    var decoded = NftFilterElement.decode(set, v6, element);
+                    if (decoded == null) {
+                        filter.hasInvalidElements = true;
+                    } else {
+                        filter.elements.add(decoded);
+                    }
+                }
+            }
+        }
+        return filter;
+    }
+
+    private static Stream<NftFilterElement> elements(
+            Collection<PlannedResource<FilterResource>> planned) {
+        return planned.stream().flatMap(each -> NftFilterElement.of(each.resource()));
+    }
+
+    private static @Nullable FixedRules fixedRules(
+            Collection<PlannedResource<FilterResource>> planned) {
+        for (var each : planned) {
+            if (each.resource() instanceof FixedRules rules) {
+                return rules;
+            }
+        }
+        return null;
     }
 
     /** Returns the drop counters by name, or an empty map if the filter table does not exist. */
@@ -151,102 +251,22 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
     }
 
     private Map<String, NftCounter> counters() throws IOException {
-        return commands.call(() -> {
-            try (var netlink = new Netlink(0)) {
-                for (int attempt = 1; true; attempt++) {
-                    var counters = new TreeMap<String, NftCounter>();
-                    try {
-                        netlink.counters(
-                                NFPROTO_INET,
-                                "selvedge",
-                                (name, packets, bytes) ->
-                                        counters.put(name, new NftCounter(packets, bytes)));
-                        return counters;
-                    } catch (IOException interrupted) {
-                        if (attempt == MAX_READ_ATTEMPTS) {
-                            throw interrupted;
-                        }
-                    }
-                }
-            }
-        });
+        try (var nftables = new Nftables(commands)) {
+            return nftables.counters(NftTableName.FILTER);
+        }
     }
 
     @Override
     public Map<DroppedTrafficPrefixes, NftCounter> deniedPairs() throws IOException {
-        var deniedPairs = new HashMap<DroppedTrafficPrefixes, NftCounter>();
-        for (boolean v6 : new boolean[] {false, true}) {
-            var set =
-                    List.of(
-                            "nft",
-                            "-j",
-                            "list",
-                            "set",
-                            "inet",
-                            "selvedge",
-                            DroppedTrafficPrefixes.set(v6));
-            list(set).ifPresent(table -> deniedPairs.putAll(table.deniedPairs()));
-        }
-        return deniedPairs;
-    }
-
-    private void replace(
-            Optional<NftTable> old,
-            FilterResource.@Nullable FixedRules skeleton,
-            Collection<NftFilterElement> planned)
-            throws IOException {
-        fingerprint.remove();
-        if (skeleton == null && planned.isEmpty()) {
-            transact(NftScript.deleteTable());
-            return;
-        }
-        var counters = old.map(NftTable::counters).orElse(Map.of());
-        var denied = old.isEmpty() ? Map.<DroppedTrafficPrefixes, NftCounter>of() : deniedPairs();
-        transact(NftScript.replaceTable(skeleton, planned, counters, denied));
-        var created = list();
-        if (skeleton != null && created.isPresent()) {
-            fingerprint.write(skeleton.key(), created.get());
-        }
-    }
-
-    private void change(NftTable table, SortedSet<NftFilterElement> planned) throws IOException {
-        if (planned.isEmpty() && !table.hasChains()) {
-            transact(NftScript.deleteTable());
-            return;
-        }
-        var script = NftScript.change(table, planned);
-        if (!script.isEmpty()) {
-            transact(script);
-        }
-    }
-
-    private void transact(String script) throws IOException {
-        listing.clear();
-        commands.run(script, "nft", "-f", "-");
-    }
-
-    private Optional<NftTable> list() throws IOException {
-        return listing.get(() -> list(LIST_TABLE_COMMAND));
-    }
-
-    private Optional<NftTable> list(List<String> command) throws IOException {
-        var output = commands.attempt(Map.of(), "", command);
-        if (output.exit() == 0) {
-            return Optional.of(NftTable.parse(output.stdout()));
-        }
-        if (output.stderr().contains("No such file or directory")) {
-            return Optional.empty();
-        }
-        throw commands.failed(command, output);
-    }
-
-    private static FilterResource.@Nullable FixedRules skeleton(
-            HostResourceDiff<FilterResource> diff) {
-        for (var planned : diff.add()) {
-            if (planned.resource() instanceof FilterResource.FixedRules skeleton) {
-                return skeleton;
+        var pairs = new HashMap<DroppedTrafficPrefixes, NftCounter>();
+        try (var nftables = new Nftables(commands)) {
+            for (boolean v6 : List.of(false, true)) {
+                nftables.elementCounters(NftTableName.FILTER, DroppedTrafficPrefixes.set(v6))
+                        .forEach((element, counter) ->
+                                pairs.put(DroppedTrafficPrefixes.of(element), counter));
             }
         }
-        return null;
+        pairs.values().removeIf(counter -> counter.packets() == 0);
+        return pairs;
     }
 }

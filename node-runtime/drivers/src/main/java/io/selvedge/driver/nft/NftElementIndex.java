@@ -4,63 +4,108 @@ package io.selvedge.driver.nft;
 
 import io.selvedge.model.Cidr;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
- * An index of filter set elements that finds overlapping elements without scanning all of them. Not
- * thread-safe.
+ * A collection of filter set elements that finds overlapping elements without scanning all of them.
+ * Planned elements may overlap, but those of an nftables interval set must not. Not thread-safe.
  */
 final class NftElementIndex {
-    private final SortedSet<NftFilterElement> elements = new TreeSet<>();
-    private final Map<String, TreeMap<Cidr, TreeMap<Cidr, CidrTuple>>> bySource = new TreeMap<>();
+    /** The elements by the name of their set, their first prefix and their last prefix. */
+    private final Map<String, SortedMap<Cidr, SortedMap<Cidr, NftFilterElement>>> bySource =
+            new TreeMap<>();
+
     private final SortedSet<Integer> lengths = new TreeSet<>();
 
     void add(NftFilterElement element) {
-        var source = element.tuple().sides().getFirst();
-        elements.add(element);
         element.tuple().sides().forEach(side -> lengths.add(side.length()));
-        bySource.computeIfAbsent(name(element), _ -> new TreeMap<>())
-                .computeIfAbsent(source, _ -> new TreeMap<>())
-                .put(element.tuple().sides().getLast(), element.tuple());
+        targets(element).put(element.tuple().sides().getLast(), element);
     }
 
-    SortedSet<NftFilterElement> elements() {
-        return elements;
+    /** Removes an element, and returns whether it was present. */
+    boolean remove(NftFilterElement element) {
+        var sides = element.tuple().sides();
+        var targets = targets(element);
+        boolean present = targets.remove(sides.getLast()) != null;
+        if (targets.isEmpty()) {
+            sources(element).remove(sides.getFirst());
+        }
+        return present;
     }
 
-    /** Returns the parts of an element that no indexed element covers. */
-    List<CidrTuple> uncovered(NftFilterElement element) {
-        var remaining = new ArrayList<>(List.of(element.tuple()));
-        overlapping(
-                element,
-                other -> {
-                    var next =
-                            remaining.stream()
-                                    .flatMap(tuple -> tuple.without(other).stream())
-                                    .toList();
-                    remaining.clear();
-                    remaining.addAll(next);
+    /**
+     * Extends non-overlapping elements so that they also match the packets of the given elements,
+     * and still do not overlap.
+     *
+     * @param changes receives true for each element that is added, and false for each that is
+     *     removed
+     */
+    void merge(Stream<NftFilterElement> added, BiConsumer<NftFilterElement, Boolean> changes) {
+        added.sorted(Comparator.comparingInt(each -> each.tuple().length()))
+                .forEachOrdered(element -> {
+                    if (covers(element)) {
+                        return;
+                    }
+                    for (var other : overlapping(element)) {
+                        if (element.tuple().contains(other.tuple()) && remove(other)) {
+                            changes.accept(other, false);
+                        }
+                    }
+                    for (var tuple : uncovered(element)) {
+                        var piece = new NftFilterElement(element.set(), tuple);
+                        add(piece);
+                        changes.accept(piece, true);
+                    }
                 });
+    }
+
+    Stream<NftFilterElement> elements() {
+        return bySource.values().stream()
+                .flatMap(sources -> sources.values().stream())
+                .flatMap(targets -> targets.values().stream());
+    }
+
+    /** Returns whether the elements together match every packet that the given element matches. */
+    boolean covers(NftFilterElement element) {
+        var sides = element.tuple().sides();
+        var targets = sources(element).get(sides.getFirst());
+        return (targets != null && targets.containsKey(sides.getLast()))
+                || uncovered(element).isEmpty();
+    }
+
+    private List<CidrTuple> uncovered(NftFilterElement element) {
+        var remaining = List.of(element.tuple());
+        for (var other : overlapping(element)) {
+            remaining =
+                    remaining.stream()
+                            .flatMap(tuple -> tuple.without(other.tuple()).stream())
+                            .toList();
+        }
         return remaining;
     }
 
-    private void overlapping(NftFilterElement element, Consumer<CidrTuple> each) {
+    private List<NftFilterElement> overlapping(NftFilterElement element) {
         var sides = element.tuple().sides();
+        var found = new ArrayList<NftFilterElement>();
         overlapping(
-                bySource.getOrDefault(name(element), new TreeMap<>()),
+                sources(element),
                 sides.getFirst(),
-                byTarget -> overlapping(byTarget, sides.getLast(), each));
+                targets -> overlapping(targets, sides.getLast(), found::add));
+        return found;
     }
 
     private <T> void overlapping(SortedMap<Cidr, T> all, Cidr prefix, Consumer<T> each) {
         for (int length : lengths.headSet(prefix.length())) {
-            var wider = all.get(CidrTuple.widened(prefix, length));
+            var wider = all.get(Cidr.of(prefix.base(), length));
             if (wider != null) {
                 each.accept(wider);
             }
@@ -73,7 +118,12 @@ final class NftElementIndex {
         }
     }
 
-    private static String name(NftFilterElement element) {
-        return element.set().nftName(element.isV6());
+    private SortedMap<Cidr, SortedMap<Cidr, NftFilterElement>> sources(NftFilterElement element) {
+        return bySource.computeIfAbsent(element.setName(), _ -> new TreeMap<>());
+    }
+
+    private SortedMap<Cidr, NftFilterElement> targets(NftFilterElement element) {
+        return sources(element)
+                .computeIfAbsent(element.tuple().sides().getFirst(), _ -> new TreeMap<>());
     }
 }

@@ -2,49 +2,107 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
+import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
 import io.selvedge.plan.FilterResource;
 import java.math.BigInteger;
-import java.util.Comparator;
+import java.util.Arrays;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An element of one of the packet filter's nftables sets, either planned or read from the kernel.
  */
-record NftFilterElement(FilterSet set, CidrTuple tuple) implements Comparable<NftFilterElement> {
-    private static final Comparator<NftFilterElement> ORDER =
-            Comparator.comparing(NftFilterElement::set).thenComparing(NftFilterElement::tuple);
-
-    /**
-     * Returns the set element for a filter resource. Returns nothing for the skeleton (the chains
-     * and rules), which is not in any set.
-     */
+record NftFilterElement(FilterSet set, CidrTuple tuple) {
+    /** Returns the set element for a filter resource. The fixed rules have none. */
     static Stream<NftFilterElement> of(FilterResource resource) {
         return switch (resource) {
-            case FilterResource.FixedRules _ -> Stream.of();
             case FilterResource.AllowedPair(var source, var destination) ->
-                    Stream.of(
-                            new NftFilterElement(
-                                    FilterSet.PAIRS, CidrTuple.of(source, destination)));
-            case FilterResource.OwnPods(var cidr) -> single(FilterSet.OWN, cidr);
-            case FilterResource.ClusterCidr(var cidr) -> single(FilterSet.CLUSTER, cidr);
-            case FilterResource.FabricCidr(var cidr) -> single(FilterSet.FABRIC, cidr);
-            case FilterResource.Underlay(var cidr) -> single(FilterSet.UNDERLAY, cidr);
-            case FilterResource.CloudPods(var cidr) -> single(FilterSet.CLOUD, cidr);
-            case FilterResource.OpenEdge(var cidr) -> single(FilterSet.OPEN, cidr);
-            case FilterResource.RemoteCidr(var cidr) -> single(FilterSet.REMOTE, cidr);
+                    of(FilterSet.ALLOWED_PAIRS, source, destination);
+            case FilterResource.OwnPods(var cidr) -> of(FilterSet.OWN_PODS, cidr);
+            case FilterResource.ClusterCidr(var cidr) -> of(FilterSet.CLUSTER, cidr);
+            case FilterResource.FabricCidr(var cidr) -> of(FilterSet.FABRIC, cidr);
+            case FilterResource.Underlay(var cidr) -> of(FilterSet.UNDERLAY, cidr);
+            case FilterResource.CloudPods(var cidr) -> of(FilterSet.CLOUD_PODS, cidr);
+            case FilterResource.OpenEdge(var cidr) -> of(FilterSet.OPEN_EDGES, cidr);
+            case FilterResource.RemoteCidr(var cidr) -> of(FilterSet.REMOTE, cidr);
             case FilterResource.OverlaySender(var sender, var source) ->
-                    Stream.of(
-                            new NftFilterElement(
-                                    source.isV6() ? FilterSet.IP6_SENDERS : FilterSet.IP_SENDERS,
-                                    CidrTuple.of(sender.asCidr(), source)));
-            case FilterResource.Lan(var cidr) -> single(FilterSet.LAN, cidr);
-            case FilterResource.ServiceCidr(var cidr) -> single(FilterSet.SERVICES, cidr);
+                    of(
+                            source.isV6() ? FilterSet.IP6_SENDERS : FilterSet.IP_SENDERS,
+                            sender.asCidr(),
+                            source);
+            case FilterResource.Lan(var cidr) -> of(FilterSet.LAN, cidr);
+            case FilterResource.ServiceCidr(var cidr) -> of(FilterSet.SERVICES, cidr);
+            case FilterResource.FixedRules _ -> Stream.of();
         };
+    }
+
+    private static Stream<NftFilterElement> of(FilterSet set, Cidr... sides) {
+        return Stream.of(new NftFilterElement(set, CidrTuple.of(sides)));
+    }
+
+    /**
+     * Decodes an element, or returns null if another program has added one that no plan can
+     * contain.
+     */
+    static @Nullable NftFilterElement decode(FilterSet set, boolean v6, NftElement element) {
+        var first = element.key().toArray();
+        var last = element.value().toArray();
+        if (element.kind() == NftElement.ValueKind.INTERVAL_END) {
+            // Subtract one from the end.
+            int at = last.length - 1;
+            while (last[at]-- == 0 && at > 0) {
+                at--;
+            }
+        } else if (last.length == 0) {
+            last = first.clone();
+            if (!set.hasPairs()) {
+                Arrays.fill(last, (byte) -1);
+            }
+        }
+        int size = v6 ? 16 : 4;
+        int secondSize = set.listsSenders() ? (set == FilterSet.IP6_SENDERS ? 16 : 4) : size;
+        if (first.length != (set.hasPairs() ? size + secondSize : size)
+                || last.length != first.length) {
+            return null;
+        }
+        var source = prefix(first, last, 0, size);
+        var tuple =
+                set.hasPairs()
+                        ? CidrTuple.of(source, prefix(first, last, size, first.length))
+                        : CidrTuple.of(source);
+        var decoded = new NftFilterElement(set, tuple);
+        var encoded = decoded.encode();
+        boolean exact =
+                encoded.equals(element)
+                        || (element.value().size() == 0 && encoded.key().equals(encoded.value()));
+        return exact && !(set.listsSenders() && source.length() < source.base().bits())
+                ? decoded
+                : null;
+    }
+
+    /**
+     * Returns the longest prefix that contains the two addresses at the given bytes of two keys.
+     */
+    private static Cidr prefix(byte[] first, byte[] last, int from, int to) {
+        var base = IpAddress.of(Arrays.copyOfRange(first, from, to));
+        var differences = base.toBigInteger().xor(new BigInteger(1, last, from, to - from));
+        return Cidr.of(base, base.bits() - differences.bitLength());
+    }
+
+    NftElement encode() {
+        return set.hasPairs()
+                ? NftElement.range(Bytes.EMPTY, tuple.sides())
+                : NftElement.interval(tuple.sides().getFirst());
     }
 
     FilterResource resource() {
         return set.resource(tuple.sides());
+    }
+
+    String setName() {
+        return set.nftName(tuple.isV6());
     }
 
     /** Formats the element in nft syntax, in which raw packet bytes are numbers. */
@@ -58,18 +116,5 @@ record NftFilterElement(FilterSet set, CidrTuple tuple) implements Comparable<Nf
         var last = first.add(size).subtract(BigInteger.ONE);
         return "%s . 0x%x".formatted(tuple.sides().getFirst(), first)
                 + (last.equals(first) ? "" : "-0x%x".formatted(last));
-    }
-
-    boolean isV6() {
-        return tuple.isV6();
-    }
-
-    private static Stream<NftFilterElement> single(FilterSet set, Cidr cidr) {
-        return Stream.of(new NftFilterElement(set, CidrTuple.of(cidr)));
-    }
-
-    @Override
-    public int compareTo(NftFilterElement other) {
-        return ORDER.compare(this, other);
     }
 }

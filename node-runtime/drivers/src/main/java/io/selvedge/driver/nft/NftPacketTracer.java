@@ -8,6 +8,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IkeWorkerDaemon;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -29,18 +30,13 @@ import org.jspecify.annotations.Nullable;
  * temporary table and changes no other table.
  */
 public final class NftPacketTracer {
-    /**
-     * The temporary nftables table for tracing. Each trace recreates it, which also cleans up after
-     * a killed process.
-     */
-    public static final String TABLE = "inet selvedge-trace";
 
     /** Serializes traces, because they all use the same table. */
     private static final Object TABLE_LOCK = new Object();
 
-    private static final String FORWARD_CHAIN = "forwarded";
-    private static final String POSTROUTING_CHAIN = "left";
-    private static final String INPUT_CHAIN = "taken";
+    private static final String FORWARD_CHAIN = "forward";
+    private static final String POSTROUTING_CHAIN = "postrouting";
+    private static final String INPUT_CHAIN = "input";
     private static final Duration TRACE_DURATION = Duration.ofMillis(1_500);
 
     /**
@@ -58,7 +54,7 @@ public final class NftPacketTracer {
      * The rules that trace IKE packets but not ESP packets, which are distinguished by the non-ESP
      * marker (RFC 3948).
      */
-    private static final String IKE_RULES =
+    private static final List<String> IKE_RULES =
             Stream.of("dport", "sport")
                     .flatMap(end ->
                             Stream.of(
@@ -66,7 +62,7 @@ public final class NftPacketTracer {
                                     "udp %s { 4500, %s } @th,64,32 0"
                                             .formatted(end, IkeWorkerDaemon.PORTS)))
                     .map(each -> each + TRACE_STATEMENT)
-                    .collect(Collectors.joining("\n"));
+                    .toList();
 
     /**
      * The rule that traces IPv6 neighbor discovery (RFC 4861), which an IP firewall can drop,
@@ -93,8 +89,10 @@ public final class NftPacketTracer {
                             IkeWorkerDaemon.ALL.stream().map(IkeWorkerDaemon::port))
                     .map(String::valueOf)
                     .collect(Collectors.toSet());
-    private static final Pattern COUNTER_VALUES =
-            Pattern.compile(" counter packets \\d+ bytes \\d+");
+
+    /** Matches the values of a counter, and the comment that identifies a rule of Selvedge. */
+    private static final Pattern RULE_NOISE =
+            Pattern.compile(" counter packets \\d+ bytes \\d+| comment \"[0-9a-f]{16}\"");
 
     /** Matches a rule or a policy that drops. A policy is followed by the packet's mark, if any. */
     private static final Pattern DROP_VERDICT =
@@ -240,44 +238,47 @@ public final class NftPacketTracer {
     }
 
     private Results traceExclusively(Collection<Flow> flows, Runnable sender) throws IOException {
-        var flowRules = flows.stream().map(Flow::traceRule).collect(Collectors.joining("\n"));
+        var selected = new ArrayList<>(flows.stream().map(Flow::traceRule).toList());
+        selected.addAll(IKE_RULES);
+        selected.add(NDP_RULE);
         var table =
-                """
-                add table %1$s
-                delete table %1$s
-                table %1$s {
-                	chain wanted {
-                %2$s
-                %3$s
-                	}
-                	chain enters { type filter hook prerouting priority -400; jump wanted; }
-                	chain begins { type filter hook output priority -400; jump wanted; }
-                	chain %4$s { type filter hook forward priority -400; }
-                	chain %5$s { type filter hook postrouting priority 400; }
-                	chain %6$s { type filter hook input priority 400; }
-                """
-                        .formatted(
-                                TABLE,
-                                flowRules,
-                                IKE_RULES + "\n" + NDP_RULE,
-                                FORWARD_CHAIN,
-                                POSTROUTING_CHAIN,
-                                INPUT_CHAIN);
-        if (commands.attempt(Map.of(), table + ingressChain(), List.of("nft", "-f", "-")).exit()
-                != 0) {
-            commands.run(table + "}\n", "nft", "-f", "-"); // Fallback for kernels without an inet
-            // ingress hook.
+                NftTable.builder(NftTableName.TRACE)
+                        .chain("start_trace", selected)
+                        .baseChain(
+                                "prerouting",
+                                "filter hook prerouting priority -400",
+                                "jump start_trace")
+                        .baseChain("output", "filter hook output priority -400", "jump start_trace")
+                        .baseChain(FORWARD_CHAIN, "filter hook forward priority -400")
+                        .baseChain(POSTROUTING_CHAIN, "filter hook postrouting priority 400")
+                        .baseChain(INPUT_CHAIN, "filter hook input priority 400");
+        var withoutIngress = table.build();
+        var uplinks = uplinks();
+        if (!uplinks.isEmpty()) {
+            // Some firewalls drop packets on the uplinks before any other hook.
+            table.baseChain(
+                    "uplink_ingress",
+                    "filter hook ingress devices = %s priority -500"
+                            .formatted(NftTable.anonymousSet(uplinks)),
+                    "jump start_trace");
         }
-        try {
-            Thread.ofVirtual()
-                    .name("traced")
-                    .start(() -> {
-                        LockSupport.parkNanos(MONITOR_STARTUP_NANOS);
-                        sender.run();
-                    });
-            return listen(TRACE_DURATION);
-        } finally {
-            commands.run("delete table " + TABLE + "\n", "nft", "-f", "-");
+        try (var nftables = new Nftables(commands)) {
+            try {
+                nftables.replace(table.build());
+            } catch (NftCommand.RejectedScriptException noIngressHook) {
+                nftables.replace(withoutIngress);
+            }
+            try {
+                Thread.ofVirtual()
+                        .name("traced")
+                        .start(() -> {
+                            LockSupport.parkNanos(MONITOR_STARTUP_NANOS);
+                            sender.run();
+                        });
+                return listen(TRACE_DURATION);
+            } finally {
+                nftables.delete(NftTableName.TRACE);
+            }
         }
     }
 
@@ -289,28 +290,14 @@ public final class NftPacketTracer {
         return read(new NftCommand(commands).monitorTrace(time));
     }
 
-    /**
-     * Returns the end of the trace table, including an ingress chain for the uplink devices,
-     * because some firewalls drop packets there before any other hook.
-     */
-    private String ingressChain() throws IOException {
+    /** Returns the quoted names of the devices that have a default route. */
+    private Set<String> uplinks() throws IOException {
         var routes = commands.attempt(Map.of(), "", List.of("ip", "route", "show", "default"));
-        var uplinks =
-                Pattern.compile(" dev (\\S+)")
-                        .matcher(routes.stdout())
-                        .results()
-                        .map(route -> '"' + route.group(1) + '"')
-                        .collect(Collectors.toSet());
-        return uplinks.isEmpty()
-                ? "}\n"
-                : """
-                	chain arrives {
-                		type filter hook ingress devices = { %s } priority -500
-                		jump wanted
-                	}
-                }
-                """
-                        .formatted(String.join(", ", uplinks));
+        return Pattern.compile(" dev (\\S+)")
+                .matcher(routes.stdout())
+                .results()
+                .map(route -> '"' + route.group(1) + '"')
+                .collect(Collectors.toSet());
     }
 
     /** Accumulates the trace events of one packet. */
@@ -386,7 +373,7 @@ public final class NftPacketTracer {
                 if (match.group(5).equals("packet:")) {
                     packet.recordDevices(details);
                 }
-                if (table.equals(TABLE)) {
+                if (table.equals(NftTableName.TRACE.fullName())) {
                     packet.visitedChains.add(match.group(4));
                 } else if (packet.dropped == null && !match.group(5).equals("packet:")) {
                     boolean policy = match.group(5).equals("policy");
@@ -424,7 +411,7 @@ public final class NftPacketTracer {
         var rule =
                 policy
                         ? "its policy"
-                        : "rule '" + COUNTER_VALUES.matcher(drops.group(1)).replaceAll("") + "'";
+                        : "rule '" + RULE_NOISE.matcher(drops.group(1)).replaceAll("") + "'";
         return new Drop(table, chain, rule);
     }
 }

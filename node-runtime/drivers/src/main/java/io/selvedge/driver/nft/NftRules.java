@@ -16,22 +16,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Renders the chains of the packet filter table as nft(8) text.
+ * Generates the chains of the packet filter table.
  *
  * <p>The filter protects the cluster, fabric and Service prefixes, and lets other traffic pass. No
  * rule accepts traffic between protected addresses just because a connection is established, so
  * removing an allowed pair cuts its connections immediately.
  */
 final class NftRules {
-    /** The names of the drop counters, one per reason, in the order in which nft lists them. */
-    static final List<String> COUNTERS =
-            List.of(
-                    "clear_dropped",
-                    "flood_dropped",
-                    "ike_dropped",
-                    "pair_dropped",
-                    "service_dropped",
-                    "spoof_dropped");
 
     private static final Pattern DEVICE_NAME = Pattern.compile("[A-Za-z0-9_.-]{1,15}");
     private static final List<FilterSet> PROTECTED =
@@ -49,8 +40,8 @@ final class NftRules {
      */
     private static final String TUNNEL_MARK = "0x800";
 
-    private final StringBuilder text = new StringBuilder();
-    private final FilterResource.FixedRules skeleton;
+    private final NftTable.Builder table;
+    private final FilterResource.FixedRules fixed;
     private final OverlayRules overlay;
     private final String localDevices;
     private final String internalDevices;
@@ -58,13 +49,14 @@ final class NftRules {
     /** The devices whose packets are encrypted: the tunnel devices and the overlay device. */
     private final String encryptedDevices;
 
-    private NftRules(FilterResource.FixedRules skeleton) {
-        var devices = new TreeSet<>(skeleton.localDevices());
-        this.skeleton = skeleton;
-        this.overlay = new OverlayRules(skeleton);
+    private NftRules(NftTable.Builder table, FilterResource.FixedRules fixed) {
+        this.table = table;
+        var devices = new TreeSet<>(fixed.localDevices());
+        this.fixed = fixed;
+        this.overlay = new OverlayRules(fixed);
         this.localDevices = names(devices);
-        var encrypted = new TreeSet<>(skeleton.tunnelDevices());
-        if (skeleton.overlay()) {
+        var encrypted = new TreeSet<>(fixed.tunnelDevices());
+        if (fixed.overlay()) {
             encrypted.add(HostNetworkSettings.OVERLAY_DEVICE);
         }
         this.encryptedDevices = names(encrypted);
@@ -73,108 +65,85 @@ final class NftRules {
         this.internalDevices = names(devices);
     }
 
-    static String render(FilterResource.FixedRules skeleton) {
-        var rules = new NftRules(skeleton);
+    static void addTo(NftTable.Builder table, FilterResource.FixedRules fixed) {
+        var rules = new NftRules(table, fixed);
         rules.underlayChain();
         rules.hostNatChain();
         rules.serviceChain();
         rules.deniedChain();
-        FloodProtectionRules.chains(skeleton)
-                .forEach((name, lines) -> rules.chain(name, "", lines.toArray(String[]::new)));
-        rules.overlay
-                .chains()
-                .forEach((name, lines) -> rules.chain(name, "", lines.toArray(String[]::new)));
+        FloodProtectionRules.addTo(table, fixed);
+        rules.overlay.addChainsTo(table);
         rules.baseChains();
-        rules.policyChain();
+        rules.authorizeChain();
         rules.fabricChain();
         rules.antiSpoofChains();
         rules.cleartextGuardChain();
         rules.masquerade();
-        rules.natTraversalChain();
-        if (skeleton.overlay()) {
-            rules.chain(
-                    "overlay_output",
-                    "type filter hook output priority raw; policy accept;",
-                    OverlayRules.untrackOuter().toArray(String[]::new));
-        }
-        var translation = skeleton.translation();
+        rules.rawOutputChain();
+        var translation = fixed.translation();
         if (translation != null) {
-            new TranslationRules(translation)
-                    .chains()
-                    .forEach((name, lines) -> rules.chain(name, "", lines.toArray(String[]::new)));
+            new TranslationRules(translation).addTo(table);
         }
-        return rules.text.toString();
     }
 
     private void baseChains() {
         var forward = new ArrayList<>(List.of(mssClampRule()));
-        addForBothFamilies("IP saddr . IP daddr @pairsN accept", forward);
-        addForBothFamilies(
-                "oifname != " + internalDevices + " IP saddr @ownN IP daddr @lanN accept", forward);
-        addForBothFamilies(
+        forward.add("IP saddr . IP daddr @allowed_pairsN accept");
+        forward.add("oifname != " + internalDevices + " IP saddr @own_podsN IP daddr @lanN accept");
+        forward.add(
                 "iifname != "
                         + internalDevices
-                        + " IP saddr @lanN IP daddr @ownN ct state established,related accept",
-                forward);
+                        + " IP saddr @lanN IP daddr @own_podsN ct state established,related accept");
         forward.addAll(overlay.relayedProbes());
-        forward.add("jump judge");
-        chain(
-                "forward",
-                "type filter hook forward priority filter; policy accept;",
-                forward.toArray(String[]::new));
+        forward.add("jump authorize");
+        table.baseChain("forward", "filter hook forward priority filter", forward);
         var input = new ArrayList<>(overlay.firstInput());
         input.add(
                 "udp dport 4500 %s iifname != \"lo\" udp dport set %d"
                         .formatted(stun("0x0101"), HostNetworkSettings.PUNCH_PORT));
         var untunnelled =
-                skeleton.tunnelDevices().stream()
+                fixed.tunnelDevices().stream()
                         .map(each -> "iifname != \"%s\" ".formatted(device(each)))
                         .collect(Collectors.joining());
         input.addAll(fastPathRules(untunnelled, "daddr", "saddr"));
         input.addAll(
                 List.of(
                         "iifname \"lo\" accept",
-                        "iifname != " + internalDevices + " jump near",
-                        "udp dport { %d, %d } jump floods"
-                                .formatted(skeleton.controlPort(), skeleton.gatewayPort()),
-                        "ct status dnat jump host"));
+                        "iifname != " + internalDevices + " jump underlay",
+                        "udp dport { %d, %d } jump limit_control"
+                                .formatted(fixed.controlPort(), fixed.gatewayPort()),
+                        "ct status dnat jump host_dnat"));
         input.addAll(OverlayRules.toHost());
-        if (skeleton.limitsTcpRate()) {
-            input.add("jump others");
+        if (fixed.limitsTcpRate()) {
+            input.add("jump limit_other");
         }
         // Another Service proxy may listen at a cluster IP that it has assigned to the host.
-        addForBothFamilies("IP saddr @ownN IP daddr @servicesN accept", input);
-        input.addAll(TcpRateLimit.SEGMENTS.rules(skeleton));
-        input.addAll(TcpRateLimit.OCTETS.rules(skeleton));
+        input.add("IP saddr @own_podsN IP daddr @servicesN accept");
+        input.addAll(TcpRateLimit.SEGMENTS.rules(fixed));
+        input.addAll(TcpRateLimit.OCTETS.rules(fixed));
         input.addAll(overlay.control());
-        input.add("jump judge");
-        chain(
-                "input",
-                "type filter hook input priority filter; policy accept;",
-                input.toArray(String[]::new));
+        input.add("jump authorize");
+        table.baseChain("input", "filter hook input priority filter", input);
 
         var output = fastPathRules("", "daddr", "saddr");
-        if (skeleton.limitsTcpRate()) {
-            output.addFirst(IkeRateLimit.ikeMatch("sport") + " jump ike_answers");
+        if (fixed.limitsTcpRate()) {
+            output.addFirst(IkeRateLimit.ikeMatch("sport") + " jump ike_responses");
         }
         output.add("oifname \"lo\" accept");
-        if (!skeleton.localDevices().isEmpty()) {
+        if (!fixed.localDevices().isEmpty()) {
             // A bridge sends multicast membership reports from any of its addresses.
             output.add("oifname " + localDevices + " ip daddr 224.0.0.0/24 accept");
             output.add("oifname " + localDevices + " ip6 daddr ff02::/16 accept");
         }
-        output.add("oifname != " + internalDevices + " jump near");
-        output.add("ct status dnat jump host");
-        addForBothFamilies("IP saddr @servicesN IP daddr @ownN tcp flags rst accept", output);
-        addForBothFamilies("IP saddr @servicesN IP daddr @ownN ct direction reply accept", output);
-        addForBothFamilies("IP daddr @openN " + unprotected("saddr") + " accept", output);
-        output.addAll(TcpRateLimit.CONNECTIONS.rules(skeleton));
+        output.add("oifname != " + internalDevices + " jump underlay");
+        output.add("ct status dnat jump host_dnat");
+        output.add("IP saddr @servicesN IP daddr @own_podsN tcp flags rst accept");
+        output.add("IP saddr @servicesN IP daddr @own_podsN ct direction reply accept");
+        output.add("IP daddr @open_edgesN " + unprotected("saddr") + " accept");
+        output.addAll(TcpRateLimit.CONNECTIONS.rules(fixed));
         output.addAll(overlay.control());
-        output.add("jump judge");
-        chain(
-                "output",
-                "type filter hook output priority filter; policy accept;",
-                output.toArray(String[]::new));
+        output.add("jump authorize");
+        table.baseChain("output", "filter hook output priority filter", output);
     }
 
     /**
@@ -185,9 +154,9 @@ final class NftRules {
     private List<String> fastPathRules(String condition, String... sides) {
         var lines = new ArrayList<String>();
         for (var ipKeyword :
-                skeleton.protectedCidrs().isEmpty() ? List.<String>of() : List.of("ip", "ip6")) {
+                fixed.protectedCidrs().isEmpty() ? List.<String>of() : List.of("ip", "ip6")) {
             var prefixes =
-                    skeleton.protectedCidrs().stream()
+                    fixed.protectedCidrs().stream()
                             .filter(each -> each.isV6() == ipKeyword.equals("ip6"))
                             .toList();
             var line =
@@ -199,7 +168,7 @@ final class NftRules {
             for (var side : sides) {
                 prefixes.forEach(
                         prefix -> line.append("%s %s != %s ".formatted(ipKeyword, side, prefix)));
-                if (skeleton.protectsRemoteCidrs()) {
+                if (fixed.protectsRemoteCidrs()) {
                     var remote = FilterSet.REMOTE.nftName(ipKeyword.equals("ip6"));
                     line.append("%s %s != @%s ".formatted(ipKeyword, side, remote));
                 }
@@ -215,10 +184,8 @@ final class NftRules {
      * before the translation are an allowed pair.
      */
     private void hostNatChain() {
-        chain(
-                "host",
-                "",
-                forBothFamilies("ct original IP saddr . ct original IP daddr @pairsN accept"));
+        table.chain(
+                "host_dnat", "ct original IP saddr . ct original IP daddr @allowed_pairsN accept");
     }
 
     /**
@@ -228,30 +195,26 @@ final class NftRules {
      */
     private void serviceChain() {
         var lines = new ArrayList<String>();
-        addForBothFamilies("ct reply IP daddr . ct reply IP saddr @pairsN accept", lines);
-        addForBothFamilies(
+        lines.add("ct reply IP daddr . ct reply IP saddr @allowed_pairsN accept");
+        lines.add(
                 "ct original IP daddr @servicesN "
                         + unprotected("saddr").replace("IP", "ct reply IP")
-                        + " accept",
-                lines);
+                        + " accept");
         // A connector forwards this port to the API servers, which are outside the fabric.
-        addForBothFamilies(
-                "meta l4proto tcp ct original proto-dst %d %s jump host"
+        lines.add(
+                "meta l4proto tcp ct original proto-dst %d %s jump host_dnat"
                         .formatted(
                                 CloudNetwork.API_RELAY_PORT,
-                                unprotected("saddr").replace("IP", "ct reply IP")),
-                lines);
+                                unprotected("saddr").replace("IP", "ct reply IP")));
         lines.add("ct status confirmed return");
-        addForBothFamilies("ct original IP daddr @servicesN fib saddr type local accept", lines);
+        lines.add("ct original IP daddr @servicesN fib saddr type local accept");
         // The host connects to an external address of a Service. Forwarded packets have an input
         // device, and must not be accepted here.
-        addForBothFamilies(
-                "iif 0 " + unprotected("daddr").replace("IP", "ct original IP") + " accept", lines);
-        addForBothFamilies(
+        lines.add("iif 0 " + unprotected("daddr").replace("IP", "ct original IP") + " accept");
+        lines.add(
                 "iifname != %s oifname %1$s %s accept"
-                        .formatted(encryptedDevices, unprotected("saddr")),
-                lines);
-        chain("served", "", lines.toArray(String[]::new));
+                        .formatted(encryptedDevices, unprotected("saddr")));
+        table.chain("service_traffic", lines);
     }
 
     /**
@@ -260,45 +223,43 @@ final class NftRules {
      */
     private void underlayChain() {
         var lines = new ArrayList<String>();
-        addForBothFamilies("IP saddr @underlayN IP daddr @underlayN accept", lines);
-        addForBothFamilies("IP saddr @underlayN " + unprotected("daddr") + " accept", lines);
-        addForBothFamilies("IP daddr @underlayN " + unprotected("saddr") + " accept", lines);
-        chain("near", "", lines.toArray(String[]::new));
+        lines.add("IP saddr @underlayN IP daddr @underlayN accept");
+        lines.add("IP saddr @underlayN " + unprotected("daddr") + " accept");
+        lines.add("IP daddr @underlayN " + unprotected("saddr") + " accept");
+        table.chain("underlay", lines);
     }
 
     /**
-     * Renders the main policy chain of the packet filter. It accepts traffic between prefixes that
-     * are allowed to communicate. It also lets local pods connect to addresses outside the fabric,
-     * and lets such addresses reply and reach published ports.
+     * Renders the main chain of the packet filter. It accepts traffic between prefixes that are
+     * allowed to communicate. It also lets local pods connect to addresses outside the fabric, and
+     * lets such addresses reply and reach published ports.
      */
-    private void policyChain() {
+    private void authorizeChain() {
         var lines = new ArrayList<String>();
         lines.add(
                 "icmpv6 type { nd-router-solicit, nd-router-advert, nd-neighbor-solicit,"
                         + " nd-neighbor-advert } ip6 hoplimit 255 accept");
-        addForBothFamilies("IP saddr . IP daddr @pairsN accept", lines);
-        lines.add("ct status dnat jump served");
-        addForBothFamilies("IP saddr @cloudN IP daddr @openN accept", lines);
-        addForBothFamilies("IP saddr @openN IP daddr @cloudN accept", lines);
-        addForBothFamilies("IP daddr @servicesN counter name \"service_dropped\" drop", lines);
-        addForBothFamilies("IP saddr @fabricN IP daddr @fabricN jump fabric", lines);
+        lines.add("IP saddr . IP daddr @allowed_pairsN accept");
+        lines.add("ct status dnat jump service_traffic");
+        lines.add("IP saddr @cloud_podsN IP daddr @open_edgesN accept");
+        lines.add("IP saddr @open_edgesN IP daddr @cloud_podsN accept");
+        lines.add("IP daddr @servicesN counter name \"service_dropped\" drop");
+        lines.add("IP saddr @fabricN IP daddr @fabricN jump control_traffic");
         lines.add(
                 "icmp type { destination-unreachable, time-exceeded, parameter-problem }"
                         + " ct state related accept");
         lines.add(
                 "icmpv6 type { destination-unreachable, packet-too-big, time-exceeded,"
                         + " parameter-problem } ct state related accept");
-        addForBothFamilies("IP saddr @ownN " + unprotected("daddr") + " accept", lines);
-        var reply = "IP daddr @ownN " + unprotected("saddr");
-        addForBothFamilies(reply + " ct state established,related accept", lines);
-        addForBothFamilies(reply + " ct status dnat accept", lines);
-        addForBothFamilies(
-                "IP daddr @openN " + unprotected("saddr") + " ct status dnat accept", lines);
-        addForBothFamilies(
-                "IP saddr @openN " + unprotected("daddr") + " ct status dnat accept", lines);
+        lines.add("IP saddr @own_podsN " + unprotected("daddr") + " accept");
+        var reply = "IP daddr @own_podsN " + unprotected("saddr");
+        lines.add(reply + " ct state established,related accept");
+        lines.add(reply + " ct status dnat accept");
+        lines.add("IP daddr @open_edgesN " + unprotected("saddr") + " ct status dnat accept");
+        lines.add("IP saddr @open_edgesN " + unprotected("daddr") + " ct status dnat accept");
         matchProtected("goto denied", lines);
         lines.add("iifname " + encryptedDevices + " goto denied");
-        chain("judge", "", lines.toArray(String[]::new));
+        table.chain("authorize", lines);
     }
 
     /**
@@ -307,9 +268,8 @@ final class NftRules {
      * even if the set of counters is full.
      */
     private void deniedChain() {
-        chain(
+        table.chain(
                 "denied",
-                "",
                 "update @%s { ip saddr & 255.255.255.0 . ip daddr & 255.255.255.0 counter }"
                         .formatted(DroppedTrafficPrefixes.set(false)),
                 "update @%s { ip6 saddr & ffff:ffff:ffff:ffff:: . ip6 daddr & ffff:ffff:ffff:ffff:: counter }"
@@ -324,16 +284,16 @@ final class NftRules {
      */
     private void fabricChain() {
         var lines = new ArrayList<String>();
-        lines.add("udp dport " + skeleton.controlPort() + " accept");
-        lines.add("udp dport " + skeleton.gatewayPort() + " accept");
+        lines.add("udp dport " + fixed.controlPort() + " accept");
+        lines.add("udp dport " + fixed.gatewayPort() + " accept");
         lines.addAll(overlay.fabric());
-        allowTcpPort(skeleton.clusterPort(), lines);
-        if (skeleton.apiPort() != 0) {
-            allowTcpPort(skeleton.apiPort(), lines);
+        allowTcpPort(fixed.clusterPort(), lines);
+        if (fixed.apiPort() != 0) {
+            allowTcpPort(fixed.apiPort(), lines);
         }
         lines.add("icmp type { echo-request, echo-reply } accept");
         lines.add("icmpv6 type { echo-request, echo-reply } accept");
-        chain("fabric", "", lines.toArray(String[]::new));
+        table.chain("control_traffic", lines);
     }
 
     private static void allowTcpPort(int port, List<String> lines) {
@@ -348,45 +308,37 @@ final class NftRules {
     private void antiSpoofChains() {
         var lines =
                 new ArrayList<>(
-                        rulePerDevice("iifname", skeleton.tunnelDevices(), "goto spoof_tunnel"));
+                        rulePerDevice("iifname", fixed.tunnelDevices(), "goto from_tunnel"));
         lines.addAll(overlay.fromOverlay());
         lines.addAll(fastPathRules("", "daddr", "saddr"));
-        lines.addAll(rulePerDevice("iifname", skeleton.localDevices(), "goto spoof_local"));
+        lines.addAll(rulePerDevice("iifname", fixed.localDevices(), "goto from_local"));
         lines.add("iifname \"lo\" accept");
-        lines.add("jump near");
-        addForBothFamilies(
-                "IP saddr @cloudN IP daddr @openN fib saddr . iif oif exists accept", lines);
+        lines.add("jump underlay");
+        lines.add("IP saddr @cloud_podsN IP daddr @open_edgesN fib saddr . iif oif exists accept");
 
         lines.addAll(overlay.fromCloud());
         matchProtected("counter name \"spoof_dropped\" drop", lines);
-        var tunnelled =
-                new ArrayList<>(
-                        List.of(
-                                forBothFamilies(
-                                        "IP saddr @ownN counter name \"spoof_dropped\" drop")));
+        var tunnelled = new ArrayList<>(List.of("IP saddr @own_podsN " + OverlayRules.SPOOFED));
         tunnelled.addAll(overlay.fromTunnel());
-        if (skeleton.asymmetric()) {
+        if (fixed.asymmetric()) {
             // Disable connection tracking for relayed TCP, whose replies may take a different path.
             // Conntrack marks a connection as invalid if it sees only one direction, and kube-proxy
             // drops invalid packets.
-            skeleton.tunnelDevices()
+            fixed.tunnelDevices()
                     .forEach(device ->
                             tunnelled.add(
                                     "meta l4proto tcp fib daddr oifname \"%s\" notrack"
                                             .formatted(device(device))));
         }
-        chain("spoof_tunnel", "", tunnelled.toArray(String[]::new));
+        table.chain("from_tunnel", tunnelled);
         var locals = new ArrayList<String>();
-        addForBothFamilies("IP saddr @ownN accept", locals);
+        locals.add("IP saddr @own_podsN accept");
         for (var set : PROTECTED) {
             var sourceMatch = "IP saddr @" + set.nftName("N");
-            addForBothFamilies(sourceMatch + " counter name \"spoof_dropped\" drop", locals);
+            locals.add(sourceMatch + " counter name \"spoof_dropped\" drop");
         }
-        chain("spoof_local", "", locals.toArray(String[]::new));
-        chain(
-                "spoof",
-                "type filter hook prerouting priority raw; policy accept;",
-                lines.toArray(String[]::new));
+        table.chain("from_local", locals);
+        table.baseChain("anti_spoof", "filter hook prerouting priority raw", lines);
     }
 
     /**
@@ -395,39 +347,31 @@ final class NftRules {
      */
     private void cleartextGuardChain() {
         var lines = fastPathRules("", "daddr");
-        addForBothFamilies(
-                "IP daddr @servicesN oifname != \"lo\" counter name \"service_dropped\" drop",
-                lines);
-        lines.addAll(rulePerDevice("oifname", skeleton.localDevices(), "accept"));
+        lines.add("IP daddr @servicesN oifname != \"lo\" counter name \"service_dropped\" drop");
+        lines.addAll(rulePerDevice("oifname", fixed.localDevices(), "accept"));
         if (HAS_XFRM) {
             lines.add(
                     "oifname %s meta mark set meta mark | %s accept"
-                            .formatted(names(skeleton.tunnelDevices()), TUNNEL_MARK));
+                            .formatted(names(fixed.tunnelDevices()), TUNNEL_MARK));
             lines.add("meta mark & %s != 0 rt ipsec exists accept".formatted(TUNNEL_MARK));
         }
         lines.addAll(overlay.toOverlay());
         lines.add("oifname " + internalDevices + " accept");
-        addForBothFamilies("IP daddr @lanN accept", lines);
-        addForBothFamilies("IP daddr @underlayN fib saddr type local accept", lines);
+        lines.add("IP daddr @lanN accept");
+        lines.add("IP daddr @underlayN fib saddr type local accept");
         for (var set : List.of(FilterSet.CLUSTER, FilterSet.FABRIC)) {
             var match = "IP daddr @" + set.nftName("N");
-            addForBothFamilies(match + " counter name \"clear_dropped\" drop", lines);
+            lines.add(match + " counter name \"clear_dropped\" drop");
         }
-        chain(
-                "backstop",
-                "type filter hook postrouting priority srcnat + 10; policy accept;",
-                lines.toArray(String[]::new));
+        table.baseChain("cleartext_guard", "filter hook postrouting priority srcnat + 10", lines);
     }
 
     private void masquerade() {
         var lines = new ArrayList<String>();
-        var match = "oifname != " + internalDevices + " IP saddr @ownN ";
-        addForBothFamilies(match + unprotected("daddr") + " masquerade", lines);
-        addForBothFamilies(match + "IP daddr @lanN masquerade", lines);
-        chain(
-                "translate",
-                "type nat hook postrouting priority srcnat; policy accept;",
-                lines.toArray(String[]::new));
+        var match = "oifname != " + internalDevices + " IP saddr @own_podsN ";
+        lines.add(match + unprotected("daddr") + " masquerade");
+        lines.add(match + "IP daddr @lanN masquerade");
+        table.baseChain("source_nat", "nat hook postrouting priority srcnat", lines);
     }
 
     /**
@@ -445,14 +389,13 @@ final class NftRules {
      * with port 4500. A stateful firewall on the host then accepts the peer's IKE packets as
      * replies, as the NAT router does.
      */
-    private void natTraversalChain() {
+    private void rawOutputChain() {
         var from = "udp sport " + HostNetworkSettings.PUNCH_PORT;
-        chain(
-                "substitute",
-                "type filter hook output priority raw; policy accept;",
-                "udp sport != %d accept".formatted(HostNetworkSettings.PUNCH_PORT),
-                "%s %s udp sport set 4500".formatted(from, stun("0x0001")),
-                from + " udp length 9 @th,64,8 0xff udp sport set 4500");
+        var lines = new ArrayList<>(overlay.untrackOuter());
+        lines.add("udp sport != %d accept".formatted(HostNetworkSettings.PUNCH_PORT));
+        lines.add("%s %s udp sport set 4500".formatted(from, stun("0x0001")));
+        lines.add(from + " udp length 9 @th,64,8 0xff udp sport set 4500");
+        table.baseChain("output_raw", "filter hook output priority raw", lines);
     }
 
     /**
@@ -482,33 +425,9 @@ final class NftRules {
 
     private static void matchProtected(String verdict, List<String> lines) {
         for (var set : PROTECTED) {
-            addForBothFamilies("IP saddr @" + set.nftName("N") + " " + verdict, lines);
-            addForBothFamilies("IP daddr @" + set.nftName("N") + " " + verdict, lines);
+            lines.add("IP saddr @" + set.nftName("N") + " " + verdict);
+            lines.add("IP daddr @" + set.nftName("N") + " " + verdict);
         }
-    }
-
-    static void addForBothFamilies(String line, List<String> lines) {
-        lines.addAll(List.of(forBothFamilies(line)));
-    }
-
-    private static String[] forBothFamilies(String line) {
-        return new String[] {
-            NftScript.replaceOutsideQuotes(
-                    line, text -> text.replace("IP", "ip").replaceAll("(@[a-z_]+)N\\b", "$14")),
-            NftScript.replaceOutsideQuotes(
-                    line, text -> text.replace("IP", "ip6").replaceAll("(@[a-z_]+)N\\b", "$16"))
-        };
-    }
-
-    private void chain(String name, String hook, String... lines) {
-        text.append("\tchain ").append(name).append(" {\n");
-        if (!hook.isEmpty()) {
-            text.append("\t\t").append(hook).append('\n');
-        }
-        for (var line : lines) {
-            text.append("\t\t").append(line).append('\n');
-        }
-        text.append("\t}\n");
     }
 
     private static String names(SortedSet<String> devices) {

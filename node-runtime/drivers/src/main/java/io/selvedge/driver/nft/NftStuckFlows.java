@@ -7,77 +7,65 @@ import io.selvedge.driver.nft.NftPacketTracer.Flow;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
  * Records the connections to selected prefixes whose first packets, in either direction, enter the
- * host's forward chains but do not leave them. Not thread-safe.
+ * host's forward chains but do not leave them.
  */
-public final class NftStuckFlows {
-
-    public static final String TABLE = "inet selvedge-stuck";
-
-    private static final Pattern ELEMENT = Pattern.compile("([0-9a-f.:]+) \\. ([0-9a-f.:]+) ");
-
-    private final CommandRunner commands;
-    private Set<Cidr> installed = Set.of();
-
-    public NftStuckFlows(CommandRunner commands) {
-        this.commands = commands;
-    }
-
+public record NftStuckFlows(CommandRunner commands) {
     /**
-     * Returns the flows whose last packet was dropped within the past minute. Installs the table if
-     * it is missing or the prefixes have changed.
+     * Returns the flows whose last packet was dropped within the past minute. Installs the rules if
+     * they are missing or the prefixes have changed.
      */
     public List<Flow> read(Set<Cidr> prefixes) throws IOException {
-        var listing = commands.attempt(Map.of(), "", List.of("nft", "list table " + TABLE));
-        if (listing.exit() != 0 || !prefixes.equals(installed)) {
-            install(prefixes);
-            return List.of();
-        }
-        return ELEMENT.matcher(listing.stdout())
-                .results()
-                .map(each ->
-                        new Flow(IpAddress.parse(each.group(1)), IpAddress.parse(each.group(2))))
-                .toList();
-    }
-
-    private void install(Set<Cidr> prefixes) throws IOException {
-        var script = new StringBuilder("add table %1$s\ndelete table %1$s\n".formatted(TABLE));
-        for (int family : List.of(4, 6)) {
-            var elements =
-                    prefixes.stream()
-                            .filter(each -> each.isV6() == (family == 6))
-                            .map(Cidr::toString)
-                            .collect(Collectors.joining(", "));
-            if (!elements.isEmpty()) {
-                script.append(
-                        """
-                        table %1$s {
-                        set to%2$d { %5$s; flags interval; auto-merge; elements = { %4$s }; }
-                        set stuck%2$d { type ipv%2$d_addr . ipv%2$d_addr; flags dynamic; timeout 1m; size 256; }
-                        chain before%2$d { type filter hook forward priority -400
-                        ct status & assured == 0 ct original %3$s daddr @to%2$d update @stuck%2$d { %3$s saddr . %3$s daddr }
-                        }
-                        chain after%2$d { type filter hook postrouting priority -400
-                        ct original %3$s daddr @to%2$d delete @stuck%2$d { %3$s saddr . %3$s daddr }
-                        }
-                        }
-                        """
-                                .formatted(
-                                        TABLE,
-                                        family,
-                                        family == 6 ? "ip6" : "ip",
-                                        elements,
-                                        NftScript.addressKey(family == 6)));
+        var flows = new ArrayList<Flow>();
+        try (var nftables = new Nftables(commands)) {
+            var table = table(prefixes);
+            if (!nftables.isInstalled(table)) {
+                nftables.install(table);
+            }
+            for (var set : table.objects().keySet()) {
+                for (var each : nftables.elements(NftTableName.MONITOR, set)) {
+                    int size = each.key().size() / 2;
+                    flows.add(
+                            new Flow(
+                                    new IpAddress(each.keyPart(0, size)),
+                                    new IpAddress(each.keyPart(size, size))));
+                }
             }
         }
-        commands.run(script.toString(), "nft", "-f", "-");
-        installed = Set.copyOf(prefixes);
+        return flows;
+    }
+
+    private static NftTable table(Set<Cidr> prefixes) {
+        var table = MonitorTable.builder();
+        var before = new ArrayList<String>();
+        var after = new ArrayList<String>();
+        for (boolean v6 : List.of(false, true)) {
+            var selected =
+                    Cidr.merged(prefixes.stream().filter(each -> each.isV6() == v6).toList());
+            if (!selected.isEmpty()) {
+                int family = v6 ? 6 : 4;
+                table.set(
+                                "stuck" + family,
+                                "type ipv%d_addr . ipv%1$d_addr; flags dynamic; timeout 1m; size 256"
+                                        .formatted(family))
+                        .elements("stuck" + family, List.of());
+                var rule =
+                        NftTable.forFamily(
+                                "ct original IP daddr %s %s @stuckN { IP saddr . IP daddr }", v6);
+                before.add(
+                        "ct status & assured == 0 "
+                                + rule.formatted(NftTable.anonymousSet(selected), "update"));
+                after.add(rule.formatted(NftTable.anonymousSet(selected), "delete"));
+            }
+        }
+        // The shared postrouting chain would see the addresses after SNAT.
+        return table.chain("stuck_forward", before)
+                .baseChain("stuck_postrouting", "filter hook postrouting priority -400", after)
+                .build();
     }
 }

@@ -9,9 +9,7 @@ import static io.selvedge.plan.HostNetworkSettings.OVERLAY_PORT;
 import io.selvedge.plan.FilterResource.FixedRules;
 import io.selvedge.plan.HostNetworkSettings;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.SequencedMap;
 import java.util.stream.Collectors;
 
 /**
@@ -22,7 +20,7 @@ import java.util.stream.Collectors;
  * tunnel has authenticated, must be permitted to send its inner source. After decapsulation and
  * before any NAT, its addresses must be an allowed pair that involves another cluster.
  */
-record OverlayRules(FixedRules skeleton) {
+record OverlayRules(FixedRules fixed) {
     static final String SPOOFED = "counter name \"spoof_dropped\" drop";
     private static final String OUTER = "udp dport " + OVERLAY_PORT;
     private static final String CONTROL = "ip saddr %s ip daddr %1$s".formatted(CONTROL_RANGE);
@@ -33,21 +31,18 @@ record OverlayRules(FixedRules skeleton) {
     /** The devices behind which Flannel and Calico attach the pods of a node. */
     private static final List<String> POD_DEVICES = List.of("cni0", "cali*");
 
-    /** Returns the rules of each chain that the other rules jump to, by chain name. */
-    SequencedMap<String, List<String>> chains() {
-        var chains = new LinkedHashMap<String, List<String>>();
-        if (skeleton.overlay()) {
-            chains.put("overlay_senders", senderRules());
-            chains.put("overlay_port", portRules());
-            chains.put("spoof_overlay", innerRules());
+    /** Adds the chains that the other rules jump to. */
+    void addChainsTo(NftTable.Builder table) {
+        if (fixed.overlay()) {
+            table.chain("overlay_senders", senderRules())
+                    .chain("overlay_port", portRules())
+                    .chain("from_overlay", innerRules());
         }
-        chains.put(
+        table.chain(
                 "remote_to_host",
-                List.of(
-                        "meta l4proto { icmp, ipv6-icmp } return",
-                        "ct direction reply return",
-                        "goto denied"));
-        return chains;
+                "meta l4proto { icmp, ipv6-icmp } return",
+                "ct direction reply return",
+                "goto denied");
     }
 
     /**
@@ -56,7 +51,7 @@ record OverlayRules(FixedRules skeleton) {
      * rules match the source, because another CNI plugin can also deliver such packets.
      */
     static List<String> toHost() {
-        return expand(List.of("IP saddr @remoteN jump remote_to_host"));
+        return List.of("IP saddr @remoteN jump remote_to_host");
     }
 
     /** Returns the first rule of the input hook, because the overlay listens at every address. */
@@ -66,13 +61,13 @@ record OverlayRules(FixedRules skeleton) {
 
     private List<String> portRules() {
         var lines = new ArrayList<String>();
-        for (var device : skeleton.tunnelDevices()) {
+        for (var device : fixed.tunnelDevices()) {
             var from = "iifname \"%s\" ".formatted(device);
             lines.add(from + "IP saddr @fabricN IP daddr @fabricN goto overlay_senders");
             lines.add(from + CONTROL + " goto overlay_senders");
         }
         lines.add(SPOOFED);
-        return expand(lines);
+        return lines;
     }
 
     /**
@@ -81,7 +76,7 @@ record OverlayRules(FixedRules skeleton) {
      */
     private List<String> senderRules() {
         var lines = new ArrayList<String>();
-        if (skeleton.translation() != null) {
+        if (fixed.translation() != null) {
             lines.add("jump " + TranslationRules.FORM_CHECK);
         }
         for (boolean v6 : List.of(false, true)) {
@@ -105,7 +100,7 @@ record OverlayRules(FixedRules skeleton) {
 
     /** Returns the rule that passes decapsulated packets to their own anti-spoofing chain. */
     List<String> fromOverlay() {
-        return rules("iifname \"%s\" goto spoof_overlay".formatted(OVERLAY_DEVICE));
+        return rules("iifname \"%s\" goto from_overlay".formatted(OVERLAY_DEVICE));
     }
 
     /**
@@ -116,29 +111,29 @@ record OverlayRules(FixedRules skeleton) {
     private List<String> innerRules() {
         var lines = new ArrayList<String>();
         lines.add(PROBE + " notrack accept");
-        lines.add("IP saddr @ownN " + SPOOFED);
+        lines.add("IP saddr @own_podsN " + SPOOFED);
         lines.add("IP saddr != @remoteN IP daddr != @remoteN " + SPOOFED);
         lines.add("IP saddr @remoteN IP daddr @remoteN notrack");
-        if (skeleton.asymmetric()) {
+        if (fixed.asymmetric()) {
             lines.add(
-                    "IP daddr != @ownN fib daddr type != local %s notrack"
+                    "IP daddr != @own_podsN fib daddr type != local %s notrack"
                             .formatted(notToPods("fib daddr oifname")));
         }
-        lines.add("IP saddr . IP daddr @pairsN accept");
+        lines.add("IP saddr . IP daddr @allowed_pairsN accept");
         lines.add("goto denied");
-        return expand(lines);
+        return lines;
     }
 
     /** Returns the rules that accept the packets of another CNI plugin's network on a connector. */
     List<String> fromCloud() {
-        var toRemote = "IP saddr @cloudN IP daddr @remoteN ";
+        var toRemote = "IP saddr @cloud_podsN IP daddr @remoteN ";
         var reversePath = toRemote + "fib saddr . iif oif exists accept";
         // Another connector delivers packets for this node's pods through the cloud's network.
-        return skeleton.asymmetric()
+        return fixed.asymmetric()
                 ? rules(
                         toRemote + notToPods("iifname") + " notrack",
                         reversePath,
-                        "IP saddr @remoteN IP daddr @cloudN accept")
+                        "IP saddr @remoteN IP daddr @cloud_podsN accept")
                 : rules(reversePath);
     }
 
@@ -155,30 +150,27 @@ record OverlayRules(FixedRules skeleton) {
      */
     List<String> fromTunnel() {
         var lines = new ArrayList<String>();
-        if (!skeleton.limitsTcpRate()) {
+        if (!fixed.limitsTcpRate()) {
             lines.addAll(
                     rules(
-                            "iifname \"%s\" IP saddr @remoteN IP daddr @ownN IP saddr . IP daddr @pairsN accept"
+                            "iifname \"%s\" IP saddr @remoteN IP daddr @own_podsN IP saddr . IP daddr @allowed_pairsN accept"
                                     .formatted(HostNetworkSettings.DIRECT_DEVICE)));
         }
         lines.addAll(rules("IP saddr @remoteN " + SPOOFED, "IP daddr @remoteN " + SPOOFED));
-        if (skeleton.overlay()) {
-            lines.addAll(untrackOuter());
-        }
+        lines.addAll(untrackOuter());
         return lines;
     }
 
     /** Returns the rules that avoid a second conntrack entry for each encapsulated connection. */
-    static List<String> untrackOuter() {
-        return expand(
-                List.of(OUTER + " IP daddr @fabricN notrack", OUTER + " " + CONTROL + " notrack"));
+    List<String> untrackOuter() {
+        return rules(OUTER + " IP daddr @fabricN notrack", OUTER + " " + CONTROL + " notrack");
     }
 
     /** Returns the rules that check a packet after all NAT, before it is encapsulated. */
     List<String> toOverlay() {
         var leaving = "oifname \"%s\" ".formatted(OVERLAY_DEVICE);
         return rules(
-                leaving + "IP saddr . IP daddr @pairsN accept",
+                leaving + "IP saddr . IP daddr @allowed_pairsN accept",
                 leaving + PROBE + " accept",
                 leaving + "goto denied");
     }
@@ -197,23 +189,11 @@ record OverlayRules(FixedRules skeleton) {
     List<String> control() {
         return rules(
                 "%s udp dport { %d, %d } accept"
-                        .formatted(CONTROL, skeleton.controlPort(), OVERLAY_PORT),
+                        .formatted(CONTROL, fixed.controlPort(), OVERLAY_PORT),
                 PROBE + " accept");
     }
 
     private List<String> rules(String... lines) {
-        return skeleton.overlay() ? expand(List.of(lines)) : List.of();
-    }
-
-    private static List<String> expand(List<String> templates) {
-        var lines = new ArrayList<String>();
-        for (var template : templates) {
-            if (template.contains("IP")) {
-                NftRules.addForBothFamilies(template, lines);
-            } else {
-                lines.add(template);
-            }
-        }
-        return lines;
+        return fixed.overlay() ? List.of(lines) : List.of();
     }
 }

@@ -51,11 +51,11 @@ enum TcpRateLimit {
      * Returns the nftables rules for this limit. The rules of {@link #CONNECTIONS} belong in the
      * output hook, and all other rules in the input hook.
      */
-    List<String> rules(FixedRules skeleton) {
+    List<String> rules(FixedRules fixed) {
         var rules = new ArrayList<String>();
         for (boolean v6 : List.of(false, true)) {
             var exempt =
-                    skeleton.rateLimitExempt().stream()
+                    fixed.rateLimitExempt().stream()
                             .filter(each -> each.isV6() == v6)
                             .map(IpAddress::toString)
                             .collect(Collectors.joining(", "));

@@ -5,18 +5,14 @@ package io.selvedge.driver.nft;
 import static io.selvedge.model.ClusterAdmission.CONTROL_RANGE;
 import static io.selvedge.plan.HostNetworkSettings.OVERLAY_DEVICE;
 
-import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.OverlayTranslation;
 import java.math.BigInteger;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SequencedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * Generates the nftables rules with which a connector translates the prefixes of an {@link
@@ -29,7 +25,7 @@ import java.util.TreeSet;
  */
 record TranslationRules(OverlayTranslation translation) {
     /** The chain that checks the form of an encapsulated packet against its sender. */
-    static final String FORM_CHECK = "overlay_form";
+    static final String FORM_CHECK = "overlay_check_destination";
 
     /** The start of the names of the counters, which end in the direction. */
     static final String COUNTER = "translated_";
@@ -71,57 +67,36 @@ record TranslationRules(OverlayTranslation translation) {
         }
     }
 
-    static List<String> counters() {
-        return List.of(COUNTER + "in", COUNTER + "out");
-    }
-
-    /** Returns the rules for fixed prefixes, which change only if the templates change. */
-    static String sample() {
-        var own = Map.of(Cidr.parse("10.0.0.0/16"), Cidr.parse("10.1.0.0/16"));
-        var aliases = Map.of(Cidr.parse("fd00::/48"), Cidr.parse("fd01::/48"));
-        var prefixes = new AddressTranslation(new TreeMap<>(own), new TreeMap<>(aliases));
-        return new TranslationRules(new OverlayTranslation(prefixes, new TreeSet<>(own.values())))
-                .chains()
-                .toString();
-    }
-
-    /** Returns the lines of each chain by name, including the hook of a base chain. */
-    SequencedMap<String, List<String>> chains() {
-        var chains = new LinkedHashMap<String, List<String>>();
+    /** Adds the chains and their counters. */
+    void addTo(NftTable.Builder table) {
         var toLocal = new TreeMap<Cidr, Cidr>();
         var toExposed = new TreeMap<Cidr, Cidr>();
         for (var pair : translation.prefixes().pairs()) {
             toLocal.put(pair.exposed(), pair.local());
             toExposed.put(pair.local(), pair.exposed());
         }
-        addDirection("to_local", "in", toLocal, chains);
-        addDirection("to_exposed", "out", toExposed, chains);
-        chains.put("overlay_arriving", arrivingRules());
-        chains.put("overlay_leaving", leavingRules());
-        chains.put("overlay_form_own", toOwnPodsRules());
-        chains.put(FORM_CHECK, formRules());
-        return chains;
+        addDirection("to_local", "in", toLocal, table);
+        addDirection("to_exposed", "out", toExposed, table);
+        // The first chain follows reassembly (-400) and precedes the raw chains (-300). The second
+        // follows all other chains, including those of the packet tracer.
+        table.baseChain("translate_inbound", "filter hook prerouting priority -390", inboundRules())
+                .baseChain(
+                        "translate_outbound",
+                        "filter hook postrouting priority 500",
+                        "oifname != \"%s\" accept".formatted(OVERLAY_DEVICE),
+                        "IP daddr @remoteN goto to_exposed")
+                .chain("overlay_check_source", toOwnPodsRules())
+                .chain(FORM_CHECK, formRules());
     }
 
-    /** Returns the chain that follows reassembly (-400) and precedes the raw chains (-300). */
-    private List<String> arrivingRules() {
+    private List<String> inboundRules() {
         var lines = new ArrayList<String>();
-        lines.add("type filter hook prerouting priority -390; policy accept;");
         lines.add("iifname != \"%s\" accept".formatted(OVERLAY_DEVICE));
         for (var side : List.of("daddr", "saddr")) {
             for (var pods : translation.exposedPodCidrs()) {
                 lines.add("%s %s %s goto to_local".formatted(Family.of(pods).keyword, side, pods));
             }
         }
-        return lines;
-    }
-
-    /** Returns the chain that follows all other chains, including those of the packet tracer. */
-    private static List<String> leavingRules() {
-        var lines = new ArrayList<String>();
-        lines.add("type filter hook postrouting priority 500; policy accept;");
-        lines.add("oifname != \"%s\" accept".formatted(OVERLAY_DEVICE));
-        NftRules.addForBothFamilies("IP daddr @remoteN goto to_exposed", lines);
         return lines;
     }
 
@@ -133,7 +108,7 @@ record TranslationRules(OverlayTranslation translation) {
     private List<String> formRules() {
         var lines = new ArrayList<String>();
         for (var pods : translation.exposedPodCidrs()) {
-            lines.add(inner(Family.of(pods).destination, pods) + " goto overlay_form_own");
+            lines.add(inner(Family.of(pods).destination, pods) + " goto overlay_check_source");
         }
         lines.add(inner(Family.V4.destination, CONTROL_RANGE) + " return");
         lines.add("ip saddr %s %s".formatted(CONTROL_RANGE, OverlayRules.SPOOFED));
@@ -170,10 +145,8 @@ record TranslationRules(OverlayTranslation translation) {
 
     /** Adds the chain that converts a packet to one form, and the chains that it uses. */
     private static void addDirection(
-            String name,
-            String direction,
-            Map<Cidr, Cidr> prefixes,
-            Map<String, List<String>> chains) {
+            String name, String direction, Map<Cidr, Cidr> prefixes, NftTable.Builder table) {
+        table.counter(COUNTER + direction);
         for (var side : List.of("saddr", "daddr")) {
             var lines = new ArrayList<String>();
             // The kernel updates the checksums of IPv4, TCP, UDP and ICMPv6 for this statement.
@@ -185,13 +158,13 @@ record TranslationRules(OverlayTranslation translation) {
                                             side,
                                             from,
                                             xor(from.base(), to.base()))));
-            chains.put(name + "_" + side, lines);
+            table.chain(name + "_" + side, lines);
         }
         var lines = new ArrayList<>(List.of("counter name \"%s%s\"".formatted(COUNTER, direction)));
         lines.add("jump %s_saddr".formatted(name));
         for (var family : Family.values()) {
             var errors = "%s_error_%s".formatted(name, family.keyword);
-            chains.put(errors, errorRules(family, name + "_daddr"));
+            table.chain(errors, errorRules(family, name + "_daddr"));
             // The last comparison fails only if the error is too short to quote both addresses.
             lines.add(
                     "%s %s >= 0 goto %s"
@@ -201,7 +174,7 @@ record TranslationRules(OverlayTranslation translation) {
                                     errors));
         }
         lines.add("goto %s_daddr".formatted(name));
-        chains.put(name, lines);
+        table.chain(name, lines);
     }
 
     /**

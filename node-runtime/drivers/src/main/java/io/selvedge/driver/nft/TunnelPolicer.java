@@ -9,6 +9,7 @@ import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucketRate;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -17,7 +18,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,7 +32,6 @@ import org.slf4j.LoggerFactory;
  * The methods block. Not thread-safe.
  */
 public final class TunnelPolicer {
-    public static final String TABLE = "inet selvedge-brake";
 
     /**
      * The rate of dropped UDP datagrams or of echo requests, per second, above which a throttled
@@ -49,8 +48,6 @@ public final class TunnelPolicer {
     static final long COOLDOWN_MILLIS = 60_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(TunnelPolicer.class);
-    private static final Pattern SENDER_COUNTER =
-            Pattern.compile("([0-9a-f]+[.:][0-9a-f.:]+) [^,{}]*?counter packets (\\d+)");
 
     private final CommandRunner commands;
     private final Map<IpAddress, Long> floodedAt = new TreeMap<>();
@@ -66,7 +63,7 @@ public final class TunnelPolicer {
      * The installed throttling rules. Initially null, because a previous process may have left
      * rules behind.
      */
-    private @Nullable String rules;
+    private @Nullable NftTable installed;
 
     public TunnelPolicer(CommandRunner commands) {
         this.commands = commands;
@@ -102,7 +99,7 @@ public final class TunnelPolicer {
                 stillFlooding().forEach(flooder -> floodedAt.replace(flooder, millis));
             }
             floodedAt.values().removeIf(lastFloodAt -> millis - lastFloodAt > COOLDOWN_MILLIS);
-            installRules(rules(current));
+            install(table(current));
         } catch (IOException failed) {
             LOG.warn(
                     "failed to update the rate limits for flooding tunnels: {}",
@@ -162,34 +159,33 @@ public final class TunnelPolicer {
     }
 
     private Map<IpAddress, Long> exceeded(boolean v6) throws IOException {
-        return readCounters("set inet selvedge " + FloodProtectionRules.EXCEEDED + (v6 ? 6 : 4));
+        var counts = new HashMap<IpAddress, Long>();
+        try (var nftables = new Nftables(commands)) {
+            nftables.elementCounters(
+                            NftTableName.FILTER, FloodProtectionRules.EXCEEDED + (v6 ? 6 : 4))
+                    .forEach((sender, counter) ->
+                            counts.put(new IpAddress(sender.key()), counter.packets()));
+        }
+        return counts;
     }
 
     private List<IpAddress> stillFlooding() throws IOException {
         var before = throttledCounts;
-        throttledCounts =
-                rules == null || rules.isEmpty() ? Map.of() : readCounters("table " + TABLE);
+        throttledCounts = new HashMap<>();
+        try (var nftables = new Nftables(commands)) {
+            nftables.counters(NftTableName.TUNNEL_LIMIT)
+                    .forEach((name, counter) -> {
+                        for (var flooder : floodedAt.keySet()) {
+                            if (name.endsWith("_" + flooder.bytes().hex())) {
+                                throttledCounts.merge(flooder, counter.packets(), Long::max);
+                            }
+                        }
+                    });
+        }
         return increasedBy(
                 before,
                 throttledCounts,
                 STILL_FLOODING_PER_SECOND * RECHECK_INTERVAL_MILLIS / 1_000);
-    }
-
-    /**
-     * Returns the packet counts per sender in an nftables set or table, or an empty map if another
-     * program has deleted that object.
-     */
-    private Map<IpAddress, Long> readCounters(String object) throws IOException {
-        var counts = new HashMap<IpAddress, Long>();
-        SENDER_COUNTER
-                .matcher(commands.attempt(Map.of(), "", List.of("nft", "list " + object)).stdout())
-                .results()
-                .forEach(each ->
-                        counts.merge(
-                                IpAddress.parse(each.group(1)),
-                                Long.valueOf(each.group(2)),
-                                Long::max));
-        return counts;
     }
 
     private static List<IpAddress> increasedBy(
@@ -202,47 +198,49 @@ public final class TunnelPolicer {
                 .toList();
     }
 
-    private String rules(Map<IpAddress, List<IkeSa.Child>> tunnels) {
-        var text = new StringBuilder();
+    private NftTable table(Map<IpAddress, List<IkeSa.Child>> tunnels) {
+        var table = NftTable.builder(NftTableName.TUNNEL_LIMIT);
+        var rules = new ArrayList<String>();
         for (var flooder : floodedAt.keySet()) {
             var spis =
                     tunnels.getOrDefault(flooder, List.of()).stream()
                             .map(child -> "0x" + child.spiIn())
                             .toList();
             if (!spis.isEmpty()) {
-                text.append(
-                        limit(
-                                "udp dport { 4500, %s } @th,64,32 { %s }"
-                                        .formatted(IkeWorkerDaemon.PORTS, String.join(", ", spis)),
-                                FloodLimits.POLICED_PACKETS));
+                rules.add(
+                        "udp dport { 4500, %s } @th,64,32 %s %s counter drop"
+                                .formatted(
+                                        IkeWorkerDaemon.PORTS,
+                                        NftTable.anonymousSet(spis),
+                                        limit(FloodLimits.POLICED_PACKETS)));
             }
             var from = "ip%s saddr %s".formatted(flooder.isV6() ? "6" : "", flooder);
-            text.append(limit("meta l4proto udp " + from, FloodLimits.POLICED_DATAGRAMS));
-            text.append(
-                    "%s icmp%s type echo-request counter\n"
-                            .formatted(from, flooder.isV6() ? "v6" : ""));
+            var suffix = flooder.bytes().hex();
+            table.counter("udp_" + suffix).counter("pings_" + suffix);
+            rules.add(
+                    "meta l4proto udp %s %s counter name udp_%s drop"
+                            .formatted(from, limit(FloodLimits.POLICED_DATAGRAMS), suffix));
+            rules.add(
+                    "%s icmp%s type echo-request counter name pings_%s"
+                            .formatted(from, flooder.isV6() ? "v6" : "", suffix));
         }
-        return text.toString();
+        return table.baseChain("input", "filter hook input priority filter + 1", rules).build();
     }
 
-    private static String limit(String packets, TokenBucketRate rate) {
-        return "%s limit rate over %d/second burst %d packets counter drop\n"
-                .formatted(packets, rate.tokens(), rate.burst());
+    private static String limit(TokenBucketRate rate) {
+        return "limit rate over %d/second burst %d packets".formatted(rate.tokens(), rate.burst());
     }
 
-    private void installRules(String desired) throws IOException {
-        if (!desired.equals(rules)) {
-            var table =
-                    desired.isEmpty()
-                            ? ""
-                            : "table %s { chain input { type filter hook input priority filter + 1;\n%s}\n}\n"
-                                    .formatted(TABLE, desired);
-            commands.run(
-                    "add table %1$s\ndelete table %1$s\n%2$s".formatted(TABLE, table),
-                    "nft",
-                    "-f",
-                    "-");
-            rules = desired;
+    private void install(NftTable desired) throws IOException {
+        if (!desired.equals(installed)) {
+            try (var nftables = new Nftables(commands)) {
+                if (floodedAt.isEmpty()) {
+                    nftables.delete(desired.name());
+                } else {
+                    nftables.replace(desired);
+                }
+            }
+            installed = desired;
             throttledCounts =
                     floodedAt.keySet().stream().collect(Collectors.toMap(each -> each, _ -> 0L));
         }

@@ -34,7 +34,7 @@ class KernelMonitorNetnsIT {
             """
             table inet selvedge {
               set ports { type inet_service; elements = { 1, 2 }; }
-              chain judge { tcp dport @ports accept; }
+              chain authorize { tcp dport @ports accept; }
             }
             """;
 
@@ -51,8 +51,8 @@ class KernelMonitorNetnsIT {
     @ValueSource(
             strings = {
                 "delete element inet selvedge ports { 1 }",
-                "flush chain inet selvedge judge",
-                "insert rule inet selvedge judge accept",
+                "flush chain inet selvedge authorize",
+                "insert rule inet selvedge authorize accept",
                 "add table inet selvedge { flags dormant; }",
                 "flush ruleset"
             })
@@ -115,7 +115,7 @@ class KernelMonitorNetnsIT {
             var ip =
                     new IpDriver(counted, sysctls, new TreeSet<>(), probe, kernel::routingRevision);
             var paths = new PathRouteDriver(counted, kernel::routingRevision);
-            var nft = new NftDriver(counted, directory, kernel::nftablesRevision);
+            var nft = new NftDriver(counted, kernel::nftablesRevision);
             long firstPass = 0;
             for (int pass = 0; pass < 3; pass++) {
                 for (var driver : List.of(ip, paths, nft)) {

@@ -16,7 +16,6 @@ import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
 import io.selvedge.ratelimit.FloodLimits;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +29,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -50,7 +48,6 @@ class FilterNetnsIT {
     private final NetworkNamespace pod = NetworkNamespace.create("machine-f");
     private final NetworkNamespace peer = NetworkNamespace.create("machine-f");
     private final NetworkNamespace underlay = NetworkNamespace.create("machine-f");
-    @TempDir private Path state;
 
     @BeforeEach
     void setUp() throws IOException {
@@ -129,7 +126,7 @@ class FilterNetnsIT {
         assertNoReply(pod, "10.244.3.10");
         assertNoReply(pod, "fd44:0:0:3::10");
         var counted = driver().deniedPairs();
-        node.exec("nft flush chain inet selvedge judge");
+        node.exec("nft flush chain inet selvedge authorize");
         applyPlan(defaultResources());
         assertThat(driver().deniedPairs()).hasSize(2).isEqualTo(counted);
         assertNoReply(pod, "10.244.3.10");
@@ -233,7 +230,8 @@ class FilterNetnsIT {
     void policesTunnelOfPersistentFlooderUntilFloodStops() {
         var policer = new TunnelPolicer(node.commands());
         for (int round = 0; round < 2; round++) {
-            assertThat(node.exec("nft list tables")).doesNotContain(TunnelPolicer.TABLE);
+            assertThat(node.exec("nft list tables"))
+                    .doesNotContain(NftTableName.TUNNEL_LIMIT.fullName());
             send("100.71.0.12", "100.71.0.11", 7946, 3_000);
             policer.check(busyTunnels(round), round * TunnelPolicer.CHECK_INTERVAL_MILLIS);
         }
@@ -245,15 +243,16 @@ class FilterNetnsIT {
                 .isBetween(1L, 3_000L - FloodLimits.POLICED_PACKETS.tokens());
 
         policer.check(busyTunnels(3), TunnelPolicer.COOLDOWN_MILLIS);
-        assertThat(node.exec("nft list tables")).contains(TunnelPolicer.TABLE);
+        assertThat(node.exec("nft list tables")).contains(NftTableName.TUNNEL_LIMIT.fullName());
         node.exec("nft flush set inet selvedge gossip4"); // as after some time at the policed rate
         send("100.71.0.12", "100.71.0.11", 7946, 8 * FloodLimits.POLICED_PACKETS.tokens());
         policer.check(busyTunnels(3), 2 * TunnelPolicer.COOLDOWN_MILLIS);
         assertThat(node.exec("nft list tables"))
                 .as("the flood continues at the policed rate")
-                .contains(TunnelPolicer.TABLE);
+                .contains(NftTableName.TUNNEL_LIMIT.fullName());
         policer.check(busyTunnels(4), 4 * TunnelPolicer.COOLDOWN_MILLIS);
-        assertThat(node.exec("nft list tables")).doesNotContain(TunnelPolicer.TABLE);
+        assertThat(node.exec("nft list tables"))
+                .doesNotContain(NftTableName.TUNNEL_LIMIT.fullName());
 
         policer.throttle(IpAddress.parse("100.71.0.13"));
         policer.check(busyTunnels(4), 5 * TunnelPolicer.COOLDOWN_MILLIS);
@@ -273,7 +272,7 @@ class FilterNetnsIT {
         policer.check(busyTunnels(1), TunnelPolicer.CHECK_INTERVAL_MILLIS);
         assertThat(policer.throttledNodes()).containsExactly(IpAddress.parse("100.71.0.12"));
 
-        node.exec("nft flush set inet selvedge others4");
+        node.exec("nft flush set inet selvedge other_packets4");
         peer.exec("bash", echoes.formatted(10 * FloodLimits.POLICED_PACKETS.tokens()));
         policer.check(busyTunnels(1), 2 * TunnelPolicer.COOLDOWN_MILLIS);
         assertThat(policer.throttledNodes()).as("the flood continues").isNotEmpty();
@@ -308,7 +307,7 @@ class FilterNetnsIT {
                         + spi
                         + " >/dev/udp/192.0.2.1/4500; done");
         return Long.parseLong(
-                node.exec("nft list table " + TunnelPolicer.TABLE)
+                node.exec("nft list table " + NftTableName.TUNNEL_LIMIT.fullName())
                         .replaceFirst("(?s).*?counter packets (\\d+).*", "$1"));
     }
 
@@ -439,12 +438,12 @@ class FilterNetnsIT {
         var reason = new PlanReason("required by a test", List.of());
         resources.forEach(each -> desired.put(each.key(), new PlannedResource<>(each, reason)));
         var driver = driver();
-        driver.apply(HostResourceDiff.between(driver.observe(), desired));
-        assertThat(HostResourceDiff.between(driver.observe(), desired).isEmpty()).isTrue();
+        driver.apply(HostResourceDiff.between(driver.observe(desired), desired));
+        assertThat(HostResourceDiff.between(driver.observe(desired), desired).isEmpty()).isTrue();
     }
 
     private NftDriver driver() {
-        return new NftDriver(node.commands(), state);
+        return new NftDriver(node.commands());
     }
 
     private long dropped(String counter) throws IOException {

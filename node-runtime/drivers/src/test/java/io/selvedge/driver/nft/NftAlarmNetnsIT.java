@@ -9,6 +9,8 @@ import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.driver.testing.EchoServer;
 import io.selvedge.driver.testing.NetworkNamespace;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -53,8 +55,9 @@ class NftAlarmNetnsIT {
             var alarm =
                     NftAlarm.UNANSWERED.arm(
                             node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
-            kernel.onQuotaDepleted(NftAlarm.UNANSWERED.tableName(), alarm::fire);
-            await().until(() -> node.exec("nft list tables").contains(NftAlarm.UNANSWERED.table()));
+            kernel.onQuotaDepleted(
+                    NftTableName.MONITOR.shortName(), NftAlarm.UNANSWERED.quota(), alarm::fire);
+            await().until(alarm::isInstalled);
 
             assertThat(connectFromPod())
                     .as("a refusal is a response")
@@ -73,8 +76,9 @@ class NftAlarmNetnsIT {
             var alarm =
                     NftAlarm.UNRELAYED.arm(
                             node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
-            kernel.onQuotaDepleted(NftAlarm.UNRELAYED.tableName(), alarm::fire);
-            await().until(() -> node.exec("nft list tables").contains(NftAlarm.UNRELAYED.table()));
+            kernel.onQuotaDepleted(
+                    NftTableName.MONITOR.shortName(), NftAlarm.UNRELAYED.quota(), alarm::fire);
+            await().until(alarm::isInstalled);
             var ping = "fping --count=3 --period=100 --size=%d 198.51.100.2";
             assertThat(pod.succeeds(ping.formatted(NftAlarm.AGENT_PROBE_BYTES))).isTrue();
             node.exec("iptables -A FORWARD -i ipsec1 -j DROP");
@@ -83,6 +87,31 @@ class NftAlarmNetnsIT {
 
             assertThat(pod.succeeds(ping.formatted(NftAlarm.AGENT_PROBE_BYTES))).isFalse();
             await().atMost(Duration.ofSeconds(5)).until(() -> alarms.get() == 1);
+        }
+    }
+
+    @Test
+    void alarmsShareTheirBaseChainsAndFireSeparately() {
+        try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
+            var traffic = new AtomicInteger();
+            var armed = new ArrayList<NftAlarm.Armed>();
+            for (var kind : List.of(NftAlarm.TRAFFIC, NftAlarm.UNANSWERED)) {
+                var fired = kind == NftAlarm.TRAFFIC ? traffic : alarms;
+                var alarm =
+                        kind.arm(
+                                node.commands(), () -> null, Duration.ZERO, fired::incrementAndGet);
+                kernel.onQuotaDepleted(NftTableName.MONITOR.shortName(), kind.quota(), alarm::fire);
+                armed.add(alarm);
+            }
+            await().until(() -> armed.stream().allMatch(NftAlarm.Armed::isInstalled));
+            assertThat(node.exec("nft list ruleset"))
+                    .containsOnlyOnce("jump traffic_in")
+                    .containsOnlyOnce("hook forward")
+                    .containsOnlyOnce("hook postrouting");
+
+            assertThat(connectFromPod()).isEqualTo(EchoServer.REFUSED);
+            await().atMost(Duration.ofSeconds(5)).until(() -> traffic.get() == 1);
+            assertThat(alarms).hasValue(0);
         }
     }
 

@@ -4,28 +4,24 @@ package io.selvedge.driver.nft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.OpaqueResource;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("kernel")
 class NftDriverNetnsIT extends NftContract {
     private final NetworkNamespace node = NetworkNamespace.create("machine-nft");
-    @TempDir private Path state;
 
     @AfterEach
     void delete() {
@@ -34,28 +30,28 @@ class NftDriverNetnsIT extends NftContract {
 
     @Override
     protected Driver<FilterResource> openDriver() {
-        return new NftDriver(node.commands(), state);
+        return new NftDriver(node.commands());
     }
 
     @Override
     protected void drift(FilterResource resource) throws IOException {
         if (resource instanceof FilterResource.FixedRules) {
-            node.exec("nft flush chain inet selvedge judge");
+            node.exec("nft flush chain inet selvedge authorize");
             return;
         }
-        var lost =
-                NftIntervalMerger.of(
-                        List.of(NftFilterElement.of(resource).findFirst().orElseThrow()));
-        var all = NftTable.parse(node.exec("nft -j list table inet selvedge")).cover();
+        var lost = NftFilterElement.of(resource).findFirst().orElseThrow();
         // A covered element is not in the set itself, so delete the installed elements that overlap
         // it.
-        for (var element : all.installed()) {
-            var box = lost.installed().first().tuple();
-            if (element.set() == lost.installed().first().set()
-                    && element.tuple().isV6() == box.isV6()
-                    && element.tuple().overlaps(box)) {
-                var name = element.set().nftName(element.isV6());
-                nft("delete element inet selvedge %s { %s }".formatted(name, element.tuple()));
+        try (var nftables = new Nftables(node.commands())) {
+            for (var each : nftables.elements(NftTableName.FILTER, lost.setName())) {
+                var tuple =
+                        Objects.requireNonNull(
+                                        NftFilterElement.decode(
+                                                lost.set(), lost.tuple().isV6(), each))
+                                .tuple();
+                if (tuple.overlaps(lost.tuple())) {
+                    nft("delete element inet selvedge %s { %s }".formatted(lost.setName(), tuple));
+                }
             }
         }
     }
@@ -69,12 +65,13 @@ class NftDriverNetnsIT extends NftContract {
                 "add set inet selvedge foreign { type mark; }",
                 "add table inet selvedge { flags dormant; }",
                 "flush table inet selvedge",
-                "delete set inet selvedge covered4",
-                "add element inet selvedge pairs4 { 1.1.1.1 . 2.2.2.2-2.2.2.9 }",
-                "add element inet selvedge pairs4 { 1.1.1.1 . 2.2.2.2 comment \"x\" }",
-                "add element inet selvedge own4 { 1.1.1.1-1.1.1.9 }",
+                "flush table inet selvedge; delete set inet selvedge lan4",
+                "add chain inet selvedge forward { policy drop; }",
+                "add element inet selvedge allowed_pairs4 { 1.1.1.1 . 2.2.2.2-2.2.2.9 }",
+                "add element inet selvedge allowed_pairs4 { 1.1.1.1 . 2.2.2.2 comment \"x\" }",
+                "add element inet selvedge own_pods4 { 1.1.1.1-1.1.1.9 }",
                 "flush set inet selvedge cluster6",
-                "flush set inet selvedge covered4"
+                "flush set inet selvedge allowed_pairs4"
             })
     void detectsAndRevertsTampering(String command) throws IOException {
         reconcile(firstPlan());
@@ -84,52 +81,46 @@ class NftDriverNetnsIT extends NftContract {
         assertApplied(firstPlan());
     }
 
-    /** The kernel reports no event when a counter changes, so the cached listing remains valid. */
     @Test
-    void keepsPacketsCountedAfterCachedListingWhenReplacingTable() throws IOException {
+    void keepsCountersAndElementsWhenRewritingRules() throws IOException {
         reconcile(firstPlan());
-        var driver = new NftDriver(node.commands(), state, () -> 0);
-        assertThat(HostResource.keys(driver.observe())).contains(SKELETON.key());
         nft("add chain inet selvedge count { type filter hook output priority 0; }");
         nft("add rule inet selvedge count icmp type echo-request counter name pair_dropped");
         node.exec("ping -c1 127.0.0.1");
-        Files.delete(state.resolve("nft.seal"));
-        assertThat(HostResource.keys(driver.observe())).contains("skeleton altered");
 
-        driver.apply(diffTo(firstPlan()));
+        var diff = diffTo(firstPlan());
+        assertThat(diff.add()).extracting(each -> each.resource()).containsExactly(SKELETON);
+        assertThat(diff.remove()).containsExactly(NftDriver.UNKNOWN_RULES);
+        openDriver().apply(diff);
 
         assertApplied(firstPlan());
-        assertThat(driver.read()).containsEntry("pair_dropped", new NftCounter(1, 84));
+        assertThat(new NftDriver(node.commands()).read())
+                .containsEntry("pair_dropped", new NftCounter(1, 84));
     }
 
     @Test
     void leavesElementAddedAfterObserveToNextReconcile() throws IOException {
         reconcile(firstPlan());
         var driver = openDriver();
-        var elements = new ArrayList<HostResource>(driver.observe());
-        var skeleton = elements.stream().filter(OpaqueResource.class::isInstance).toList();
-        skeleton.forEach(elements::remove);
-
-        nft("add element inet selvedge pairs4 { 1.1.1.1 . 2.2.2.2 }");
-
-        driver.apply(new HostResourceDiff<>(elements, List.of()));
-
-        assertThat(HostResource.keys(driver.observe()))
-                .hasSize(2)
-                .containsAll(HostResource.keys(skeleton));
+        var onlyRules = desired(List.<FilterResource>of(SKELETON));
+        var diff = HostResourceDiff.between(driver.observe(onlyRules), onlyRules);
+        nft("add element inet selvedge allowed_pairs4 { 1.1.1.1 . 2.2.2.2 }");
+        driver.apply(diff);
+        assertThat(driver.observe(onlyRules)).hasSize(2).anyMatch(SKELETON::equals);
         reconcile(firstPlan());
         assertApplied(firstPlan());
     }
 
     @Test
-    void replacesTableOnceAndKeepsElementsWhenFingerprintIsLost() throws IOException {
+    void changesElementsWithoutStartingAProgram() throws IOException {
         reconcile(firstPlan());
-        Files.delete(state.resolve("nft.seal"));
-        var diff = diffTo(firstPlan());
-        assertThat(diff.add()).extracting(each -> each.resource()).containsExactly(SKELETON);
-        assertThat(HostResource.keys(diff.remove())).containsExactly("skeleton altered");
-        openDriver().apply(diff);
-        assertApplied(firstPlan());
+        var driver = new NftDriver(new CommandRunner(List.of("false")).inNamespace(node.path()));
+        var changed = new ArrayList<>(secondPlan());
+        changed.set(0, SKELETON);
+        for (var plan : List.of(changed, firstPlan(), changed)) {
+            driver.apply(HostResourceDiff.between(driver.observe(desired(plan)), desired(plan)));
+            assertApplied(plan);
+        }
     }
 
     @Test
@@ -175,7 +166,7 @@ class NftDriverNetnsIT extends NftContract {
     }
 
     private String chainHandle() {
-        return node.exec("nft -a list chain inet selvedge judge").lines().toList().get(1);
+        return node.exec("nft -a list chain inet selvedge authorize").lines().toList().get(1);
     }
 
     private void nft(String command) {

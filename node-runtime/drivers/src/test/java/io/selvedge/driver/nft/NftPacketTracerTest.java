@@ -24,13 +24,13 @@ class NftPacketTracerTest {
         var trails =
                 NftPacketTracer.read(
                         """
-                        trace id 11 inet selvedge-trace enters packet: iif "cni0" ether saddr 2:1 ip saddr 10.244.1.254 ip daddr 10.244.4.254 ip protocol icmp
-                        trace id 11 inet selvedge-trace enters policy accept
-                        trace id 22 inet selvedge-trace enters packet: iif "ipsec1" ip saddr 10.244.4.254 ip daddr 10.244.1.254 ip protocol icmp
-                        trace id 11 inet selvedge-trace forwarded packet: iif "cni0" oif "ipsec1" ip saddr 10.244.1.254 ip daddr 10.244.4.254 ip protocol icmp
+                        trace id 11 inet selvedge-trace prerouting packet: iif "cni0" ether saddr 2:1 ip saddr 10.244.1.254 ip daddr 10.244.4.254 ip protocol icmp
+                        trace id 11 inet selvedge-trace prerouting policy accept
+                        trace id 22 inet selvedge-trace prerouting packet: iif "ipsec1" ip saddr 10.244.4.254 ip daddr 10.244.1.254 ip protocol icmp
+                        trace id 11 inet selvedge-trace forward packet: iif "cni0" oif "ipsec1" ip saddr 10.244.1.254 ip daddr 10.244.4.254 ip protocol icmp
                         trace id 22 ip filter FORWARD packet: iif "ipsec1" oif "cni0" ip saddr 10.244.4.254 ip daddr 10.244.1.254 ip protocol icmp
                         trace id 22 ip filter FORWARD rule ip protocol icmp drop (verdict drop)
-                        trace id 11 inet selvedge-trace left packet: oif "ipsec1" ip saddr 10.244.1.254 ip daddr 10.244.4.254 ip protocol icmp
+                        trace id 11 inet selvedge-trace postrouting packet: oif "ipsec1" ip saddr 10.244.1.254 ip daddr 10.244.4.254 ip protocol icmp
                         """
                                 .lines()
                                 .toList());
@@ -67,7 +67,7 @@ class NftPacketTracerTest {
                         trace id 7 netdev guard in packet: iif "eth0" ip saddr 203.0.113.7 ip daddr 192.0.2.1 ip protocol udp udp sport 61000 udp dport 4500 udp length 40
                         trace id 7 netdev guard in policy drop
                         trace id 8 inet selvedge ike packet: iif "eth0" ip saddr 203.0.113.8 ip daddr 192.0.2.1 ip protocol udp udp sport 61000 udp dport 4500 udp length 90
-                        trace id 8 inet selvedge ike_waiting rule meta mark @waiting drop (verdict drop)
+                        trace id 8 inet selvedge ike_delay rule meta mark @ike_delayed drop (verdict drop)
                         """
                                 .lines()
                                 .toList());

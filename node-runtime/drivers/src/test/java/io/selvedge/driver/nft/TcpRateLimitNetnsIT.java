@@ -65,9 +65,11 @@ class TcpRateLimitNetnsIT {
                     .exec("ip address add %s%d%s dev ipsec0 nodad".formatted(fabric, node, length));
         }
         var elements =
-                NftFilterElement.of(new FilterResource.FabricCidr(Cidr.parse(fabric + 0 + length)));
+                Stream.<FilterResource>of(
+                        new FilterResource.FabricCidr(Cidr.parse(fabric + 0 + length)));
         peers.exec("ping -c 1 -w 10 " + fabric + CLOUD);
-        cloudNode.exec("nft -f -", NftScript.replaceTable(NftContract.SKELETON, elements.toList()));
+        cloudNode.exec(
+                "nft -f -", FilterTable.of(NftContract.SKELETON, elements.toList()).script());
     }
 
     @AfterEach

@@ -11,6 +11,7 @@ import io.selvedge.driver.nft.NftCheckpoints;
 import io.selvedge.driver.nft.NftCheckpoints.Selector;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
+import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
@@ -240,7 +241,7 @@ final class EgressCheck implements HostCheck {
         }
         var selectors = List.copyOf(probes.keySet());
         try (var checkpoints =
-                NftCheckpoints.open(host, NftCheckpoints.EGRESS_TABLE, selectors, pings)) {
+                NftCheckpoints.open(host, NftTableName.EGRESS_CHECK, selectors, pings)) {
             send(selectors, 1);
             var counts = checkpoints.read();
             for (var probe : probes.entrySet()) {
@@ -290,7 +291,7 @@ final class EgressCheck implements HostCheck {
                         .trace(List.of(flow), () -> send(List.of(selector), 4))
                         .of(flow)
                         .dropped();
-        boolean traced = drop != null && !drop.table().equals(NftCheckpoints.EGRESS_TABLE);
+        boolean traced = drop != null && !drop.table().equals(NftTableName.EGRESS_CHECK.fullName());
         var explained =
                 new DropExplainer(host)
                         .explain(

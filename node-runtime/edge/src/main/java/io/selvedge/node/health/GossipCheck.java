@@ -8,6 +8,7 @@ import io.selvedge.driver.nft.NftCheckpoints;
 import io.selvedge.driver.nft.NftCheckpoints.Selector;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
+import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
@@ -130,7 +131,7 @@ final class GossipCheck implements HostCheck {
         var selectors = List.of(inbound, outbound);
         Map<Selector, NftCheckpoints.Counts> counts;
         try (var checkpoints =
-                NftCheckpoints.open(host, NftCheckpoints.GOSSIP_TABLE, selectors, List.of())) {
+                NftCheckpoints.open(host, NftTableName.GOSSIP_CHECK, selectors, List.of())) {
             status.gossipRequested().set(true);
             LockSupport.parkNanos(WINDOW.toNanos());
             counts = checkpoints.read();

@@ -11,23 +11,13 @@ import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.driver.ip.PathRouteDriver;
 import io.selvedge.driver.ip.ProbeNamespace;
 import io.selvedge.driver.ipsec.CharonDaemon;
-import io.selvedge.driver.ipsec.CharonQueueLimiter;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.driver.nft.BootFilter;
 import io.selvedge.driver.nft.BootFilterDriver;
-import io.selvedge.driver.nft.HostNatRulesDriver;
-import io.selvedge.driver.nft.NftAlarm;
-import io.selvedge.driver.nft.NftBlockedPorts;
-import io.selvedge.driver.nft.NftCheckpoints;
-import io.selvedge.driver.nft.NftDriver;
-import io.selvedge.driver.nft.NftPacketTracer;
-import io.selvedge.driver.nft.NftStuckFlows;
-import io.selvedge.driver.nft.TunnelPolicer;
+import io.selvedge.driver.nft.NftTableName;
+import io.selvedge.driver.nft.Nftables;
 import io.selvedge.driver.nft.policy.NftPolicyTable;
-import io.selvedge.driver.nft.service.DnsFallbackTable;
-import io.selvedge.driver.nft.service.DnsNatTable;
-import io.selvedge.driver.nft.service.NftServiceTable;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.plan.HostNetworkSettings;
@@ -41,7 +31,6 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -124,29 +113,11 @@ public final class HostInstaller {
         clear(new IpDriver(host, new TreeSet<>(), new TreeSet<>(), probe));
         probe.remove();
         new SysctlBackup(data).restore();
-        clear(new HostNatRulesDriver(host, data));
         clear(new BootFilterDriver(data));
-        clear(new NftDriver(host, data));
-        for (var table :
-                List.of(
-                        "inet selvedge",
-                        NftServiceTable.TABLE,
-                        DnsFallbackTable.TABLE,
-                        NftPacketTracer.TABLE,
-                        NftCheckpoints.EGRESS_TABLE,
-                        NftCheckpoints.GOSSIP_TABLE,
-                        NftStuckFlows.TABLE,
-                        NftBlockedPorts.TABLE,
-                        CharonQueueLimiter.TABLE,
-                        NftAlarm.TRAFFIC.table(),
-                        NftAlarm.UNANSWERED.table(),
-                        NftAlarm.UNRELAYED.table(),
-                        DnsNatTable.TABLE,
-                        TunnelPolicer.TABLE)) {
-            host.attempt(Map.of(), "", List.of("nft", "delete table " + table));
-        }
-        for (var table : NftPolicyTable.TABLES) {
-            host.attempt(Map.of(), "", List.of("nft", "delete table " + table));
+        try (var nftables = new Nftables(host)) {
+            for (var table : List.of(NftTableName.values()).reversed()) {
+                nftables.delete(table);
+            }
         }
         delete(data.resolve(NftPolicyTable.BOOT_FILE));
         if (toFabEdge && fabEdge(settings).isAdopted()) {

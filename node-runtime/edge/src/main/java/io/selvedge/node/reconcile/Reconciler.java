@@ -121,7 +121,8 @@ public final class Reconciler {
     private <R extends HostResource> void applyStage(
             ReconcileStage<R> stage, Plan plan, boolean drift) throws IOException {
         var driver = stage.driver();
-        var diff = HostResourceDiff.between(driver.observe(), stage.desired().apply(plan));
+        var desired = stage.desired().apply(plan);
+        var diff = HostResourceDiff.between(driver.observe(desired), desired);
         if (diff.isEmpty()) {
             warnOfRepeatedRepairs(stage.name(), null);
             return;

@@ -39,7 +39,6 @@ import io.selvedge.plan.PlannedResource;
 import io.selvedge.testing.TestCluster;
 import io.selvedge.testing.TestConnectors;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -152,9 +151,7 @@ class ClusterTunnelsNetnsIT {
             apply(
                     new IpDriver(commands, HostNetworkSettings.sysctls(), forwarders, probe),
                     plan.ip());
-            apply(
-                    new NftDriver(commands, Files.createDirectories(dir.resolve(cluster.name()))),
-                    plan.filter());
+            apply(new NftDriver(commands), plan.filter());
             apply(ipsec, plan.relay());
             paths.setPlan(plan);
         }
@@ -202,7 +199,7 @@ class ClusterTunnelsNetnsIT {
 
     private static <R extends HostResource> void apply(
             Driver<R> driver, SortedMap<String, PlannedResource<R>> desired) throws IOException {
-        driver.apply(HostResourceDiff.between(driver.observe(), desired));
+        driver.apply(HostResourceDiff.between(driver.observe(desired), desired));
     }
 
     /** Runs all controllers until the condition is true. */

@@ -7,8 +7,11 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.PolicyTable;
 import io.selvedge.driver.netlink.Conntrack;
 import io.selvedge.driver.netlink.Netlink;
-import io.selvedge.driver.nft.policy.PolicyTableState.Element;
-import io.selvedge.driver.nft.policy.PolicyTableState.Family;
+import io.selvedge.driver.nft.NftCounter;
+import io.selvedge.driver.nft.NftElement;
+import io.selvedge.driver.nft.NftTableName;
+import io.selvedge.driver.nft.NftTransaction;
+import io.selvedge.driver.nft.Nftables;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
@@ -20,7 +23,6 @@ import io.selvedge.plan.policy.PolicyResource.OpenPort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.HashSet;
@@ -41,22 +43,19 @@ import org.jspecify.annotations.Nullable;
  * that contains only the difference.
  */
 public final class NftPolicyTable implements PolicyTable {
-    public static final String NAME = "selvedge-policy";
 
     /** The name of the file in the node's data directory that closes the ports at boot. */
     public static final String BOOT_FILE = "boot.nft.policy";
 
-    /** The families and names of the tables, as nft(8) expects them. */
-    public static final List<String> TABLES = List.of("inet " + NAME, "bridge " + NAME);
+    static final List<NftTableName> TABLES =
+            List.of(NftTableName.POLICY, NftTableName.POLICY_BRIDGE);
 
     private static final Path BRIDGE_NETFILTER = Path.of("/proc/sys/net/bridge");
     private static final int MAX_BOOT_FILE_BYTES = 1 << 20;
 
-    private final CommandRunner commands;
     private final Path bootFile;
     private final Path bridgeNetfilter;
-    private final Netlink netlink;
-    private final PolicyNetlinkClient client;
+    private final Nftables nftables;
     private final PodBridgeClient podBridge;
 
     /** The translator for changes, or null if a full synchronization is required first. */
@@ -65,13 +64,13 @@ public final class NftPolicyTable implements PolicyTable {
     private boolean hasPortFilter = true;
     private boolean hasBridgeNetfilter = true;
 
-    /** The nftables generation number that is expected if no other program has made a change. */
-    private int generation;
-
     /** Whether another program may have changed these tables since the last check. */
     private final AtomicBoolean changeReported = new AtomicBoolean();
 
     private boolean monitored;
+
+    /** The number of operations with which the current synchronization has repaired fixed rules. */
+    private int repairs;
 
     /**
      * Creates a policy table for the network namespace of the calling thread. The commands must run
@@ -83,11 +82,10 @@ public final class NftPolicyTable implements PolicyTable {
 
     /** Creates a policy table that detects br_netfilter by the existence of the given path. */
     NftPolicyTable(CommandRunner commands, Path dataDir, Path bridgeNetfilter) throws IOException {
-        this.commands = commands;
+
         this.bootFile = dataDir.resolve(BOOT_FILE);
         this.bridgeNetfilter = bridgeNetfilter;
-        this.netlink = new Netlink(0);
-        this.client = new PolicyNetlinkClient(netlink);
+        this.nftables = new Nftables(commands);
         this.podBridge = new PodBridgeClient(Netlink.routing());
     }
 
@@ -102,7 +100,7 @@ public final class NftPolicyTable implements PolicyTable {
         monitored = true;
         return sender -> {
             // The rare changes of the fixed rules also have another sender.
-            if (sender != netlink.port()) {
+            if (sender != nftables.netlink().port()) {
                 changeReported.set(true);
                 touched.run();
             }
@@ -114,9 +112,9 @@ public final class NftPolicyTable implements PolicyTable {
             throws IOException {
         translator = null;
         changeReported.set(false);
-        generation = netlink.generation();
-        int before = generation;
-        var found = new EnumMap<Family, PolicyTableState>(Family.class);
+        nftables.startTracking();
+        repairs = 0;
+        var found = new EnumMap<NftTableName, PolicyTableState>(NftTableName.class);
         var fixed =
                 install(
                         bridge,
@@ -124,13 +122,13 @@ public final class NftPolicyTable implements PolicyTable {
                         (rules, family) -> found.put(family, repair(rules, family)));
         var next = new PolicyTranslator(fixed, all);
         var desired = next.start(all);
-        var inet = found.getOrDefault(Family.INET, new PolicyTableState()).sets();
+        var inet = found.getOrDefault(NftTableName.POLICY, new PolicyTableState()).sets();
         var opened =
                 addresses(all)
                         .filter(address ->
                                 !inet.getOrDefault(address.isV6() ? "used6" : "used4", Set.of())
-                                        .contains(Element.of(address.bytes())));
-        int operations = generation - before;
+                                        .contains(NftElement.of(address.bytes())));
+        int operations = repairs;
         podBridge.prepare(bridge, opened.toList());
         reserveNodeMacAddresses(fixed);
         operations += write(found, withoutObservedSets(desired));
@@ -142,7 +140,7 @@ public final class NftPolicyTable implements PolicyTable {
 
     @Override
     public void closePorts(String bridge, Collection<Cidr> podCidrs) throws IOException {
-        boolean exists = client.exists(Family.INET);
+        boolean exists = nftables.exists(NftTableName.POLICY);
         if (exists && isEnforcing()) {
             return;
         }
@@ -151,8 +149,8 @@ public final class NftPolicyTable implements PolicyTable {
                         bridge,
                         podCidrs,
                         (rules, family) -> {
-                            if (!exists && !client.exists(family)) {
-                                nft(rules.closedScript(family));
+                            if (!exists && !nftables.exists(family)) {
+                                nftables.replace(rules.table(family, true));
                             }
                         });
         podBridge.prepare(bridge, List.of());
@@ -187,20 +185,15 @@ public final class NftPolicyTable implements PolicyTable {
     @Override
     public int remove() throws IOException {
         translator = null;
-        var script = new StringBuilder();
-        for (var family : Family.values()) {
-            if (client.exists(family)) {
-                script.append("delete table ").append(family.table).append('\n');
-            }
-        }
-        generation = netlink.generation();
-        if (!script.isEmpty()) {
-            nft(script.toString());
+        nftables.startTracking();
+        boolean existed = false;
+        for (var family : TABLES) {
+            existed |= nftables.delete(family);
         }
         if (isEnforcing()) {
             AtomicFile.delete(bootFile);
         }
-        return script.isEmpty() ? 0 : 1;
+        return existed ? 1 : 0;
     }
 
     @Override
@@ -213,7 +206,7 @@ public final class NftPolicyTable implements PolicyTable {
     public boolean isUntouched() throws IOException {
         // Only a sync adopts a foreign generation number, because its event may still arrive.
         boolean suspected = changeReported.getAndSet(false) || !monitored;
-        if (suspected && netlink.generation() != generation) {
+        if (suspected && !nftables.isUntouched()) {
             changeReported.set(true);
             return false;
         }
@@ -253,7 +246,7 @@ public final class NftPolicyTable implements PolicyTable {
         var keys = addresses.stream().map(IpAddress::bytes).collect(Collectors.toSet());
         if (!keys.isEmpty()) {
             Conntrack.delete(
-                    netlink,
+                    nftables.netlink(),
                     (original, reply) ->
                             Stream.of(original, reply)
                                     .flatMap(tuple -> tuple.get(1).attributes().stream())
@@ -264,8 +257,8 @@ public final class NftPolicyTable implements PolicyTable {
     @Override
     public Map<DropReason, Long> droppedPackets() throws IOException {
         var dropped = new EnumMap<DropReason, Long>(DropReason.class);
-        for (var family : Family.values()) {
-            var counters = client.counters(family);
+        for (var family : TABLES) {
+            var counters = nftables.counters(family);
             for (var reason : DropReason.values()) {
                 var name =
                         switch (reason) {
@@ -274,7 +267,10 @@ public final class NftPolicyTable implements PolicyTable {
                             case CLOSED_PORT -> PolicyFixedRules.DROP_CLOSED;
                             case SPOOFED -> PolicyFixedRules.DROP_SPOOFED;
                         };
-                dropped.merge(reason, counters.getOrDefault(name, 0L), Long::sum);
+                dropped.merge(
+                        reason,
+                        counters.getOrDefault(name, new NftCounter(0, 0)).packets(),
+                        Long::sum);
             }
         }
         return dropped;
@@ -282,13 +278,13 @@ public final class NftPolicyTable implements PolicyTable {
 
     @Override
     public void close() {
-        netlink.close();
+        nftables.close();
         podBridge.netlink().close();
     }
 
     /** Installs the fixed rules of one table. */
     private interface TableInstaller {
-        void install(PolicyFixedRules rules, Family family) throws IOException;
+        void install(PolicyFixedRules rules, NftTableName family) throws IOException;
     }
 
     /** Installs each table that the kernel supports, and returns the rules for these tables. */
@@ -297,10 +293,10 @@ public final class NftPolicyTable implements PolicyTable {
         hasBridgeNetfilter = Files.exists(bridgeNetfilter);
         var rules = new PolicyFixedRules(bridge, List.copyOf(podCidrs), true, hasBridgeNetfilter);
         try {
-            installer.install(rules, Family.BRIDGE);
+            installer.install(rules, NftTableName.POLICY_BRIDGE);
             hasPortFilter = true;
         } catch (IOException failed) {
-            if (client.exists(Family.BRIDGE)
+            if (nftables.exists(NftTableName.POLICY_BRIDGE)
                     || !String.valueOf(failed.getMessage())
                             .matches("(?s).*process rule: (.* not supported|No such file).*")) {
                 throw failed;
@@ -308,42 +304,60 @@ public final class NftPolicyTable implements PolicyTable {
             hasPortFilter = false;
             rules = new PolicyFixedRules(bridge, rules.podCidrs(), false, hasBridgeNetfilter);
         }
-        installer.install(rules, Family.INET);
+        installer.install(rules, NftTableName.POLICY);
         return rules;
     }
 
     /** Makes the fixed rules of a table current, and returns the table's remaining content. */
-    private PolicyTableState repair(PolicyFixedRules rules, Family family) throws IOException {
-        var table = client.read(family);
-        var comments = rules.comments(family);
-        boolean current =
-                table.sets().keySet().containsAll(PolicyFixedRules.sets(family).keySet())
-                        && client.activeBaseChains(family)
-                                .containsAll(PolicyFixedRules.baseChains(family).keySet());
-        for (var chain : comments.entrySet()) {
-            var found = table.chains().getOrDefault(chain.getKey(), List.of());
-            current &= PolicyNetlinkClient.comments(found).equals(chain.getValue());
+    private PolicyTableState repair(PolicyFixedRules rules, NftTableName family)
+            throws IOException {
+        var fixed = rules.table(family, false);
+        var table = nftables.read(family);
+        if (table == null || !table.matches(fixed)) {
+            // If the table must be replaced, the ports stay closed until the next write.
+            nftables.install(fixed, () -> rules.table(family, true));
+            repairs++;
+            table = nftables.read(family);
         }
-        if (!current) {
-            try {
-                nft(rules.script(family));
-            } catch (IOException rejected) {
-                if (table.chains().isEmpty()) {
-                    throw rejected;
-                }
-                // An object has an incompatible type. The ports stay closed until the next write.
-                nft("delete table " + family.table + "\n" + rules.closedScript(family));
+        if (table == null) {
+            throw new IOException(
+                    "another program has deleted the nftables table " + family.fullName());
+        }
+        var state = new PolicyTableState();
+        for (var entry : table.chains().entrySet()) {
+            var name = entry.getKey();
+            var chain = entry.getValue();
+            var declared = fixed.chains().get(name);
+            if (name.equals(PolicyFixedRules.INGRESS_CHAIN) && (!chain.base() || chain.drops())) {
+                var transaction = new NftTransaction();
+                transaction.flushChain(family, name);
+                transaction.deleteChain(family, name);
+                repairs += nftables.commit(transaction);
+            } else if (declared == null || declared.rules() == null) {
+                state.chains()
+                        .put(
+                                name,
+                                chain.comments().stream()
+                                        .map(comment -> new PolicyRule(comment, Bytes.EMPTY))
+                                        .toList());
             }
-            table = client.read(family);
         }
-        table.chains().keySet().removeAll(comments.keySet());
-        return withoutObservedSets(Map.of(family, table)).getOrDefault(family, table);
+        for (var object : table.objects().entrySet()) {
+            if (object.getValue().equals("set")) {
+                state.sets().put(object.getKey(), elements(family, object.getKey()));
+            }
+        }
+        return withoutObservedSets(Map.of(family, state)).getOrDefault(family, state);
+    }
+
+    private Set<NftElement> elements(NftTableName family, String set) throws IOException {
+        return new HashSet<>(nftables.elements(family, set));
     }
 
     /** Removes the sets whose elements do not come from the resources from a state. */
-    private static Map<Family, PolicyTableState> withoutObservedSets(
-            Map<Family, PolicyTableState> tables) {
-        var ports = tables.get(Family.BRIDGE);
+    private static Map<NftTableName, PolicyTableState> withoutObservedSets(
+            Map<NftTableName, PolicyTableState> tables) {
+        var ports = tables.get(NftTableName.POLICY_BRIDGE);
         if (ports != null) {
             PolicyFixedRules.SENDER_SETS.forEach(ports.sets()::remove);
             ports.sets().remove(PolicyFixedRules.NODE_MACS);
@@ -359,12 +373,14 @@ public final class NftPolicyTable implements PolicyTable {
         if (rules.portFilter()) {
             var set = PolicyFixedRules.NODE_MACS;
             var found = new PolicyTableState();
-            found.sets().put(set, client.elements(Family.BRIDGE, set));
+            found.sets().put(set, elements(NftTableName.POLICY_BRIDGE, set));
             var desired = new PolicyTableState();
             var addresses = podBridge.nodeMacAddresses(rules.bridge());
             desired.sets()
-                    .put(set, addresses.stream().map(Element::of).collect(Collectors.toSet()));
-            write(Map.of(Family.BRIDGE, found), Map.of(Family.BRIDGE, desired));
+                    .put(set, addresses.stream().map(NftElement::of).collect(Collectors.toSet()));
+            write(
+                    Map.of(NftTableName.POLICY_BRIDGE, found),
+                    Map.of(NftTableName.POLICY_BRIDGE, desired));
         }
     }
 
@@ -375,18 +391,14 @@ public final class NftPolicyTable implements PolicyTable {
         }
         var found = new PolicyTableState();
         for (var set : PolicyFixedRules.SENDER_SETS) {
-            found.sets().put(set, client.elements(Family.BRIDGE, set));
+            found.sets().put(set, elements(NftTableName.POLICY_BRIDGE, set));
         }
-        var valid = new HashSet<Element>();
+        var valid = new HashSet<NftElement>();
         for (var sender : found.sets().getOrDefault(PolicyFixedRules.SENDERS, Set.of())) {
-            var key = sender.key().toArray();
-            var port = Element.of(Bytes.of(Arrays.copyOf(key, 16)));
+
+            var port = NftElement.of(sender.keyPart(0, 16));
             if (ports.isOpen(port)) {
-                valid.addAll(
-                        List.of(
-                                sender,
-                                port,
-                                Element.of(Bytes.of(Arrays.copyOfRange(key, 16, 22)))));
+                valid.addAll(List.of(sender, port, NftElement.of(sender.keyPart(16, 6))));
             }
         }
         var retained = new PolicyTableState();
@@ -398,7 +410,9 @@ public final class NftPolicyTable implements PolicyTable {
                                         elements.stream()
                                                 .filter(valid::contains)
                                                 .collect(Collectors.toSet())));
-        return write(Map.of(Family.BRIDGE, found), Map.of(Family.BRIDGE, retained));
+        return write(
+                Map.of(NftTableName.POLICY_BRIDGE, found),
+                Map.of(NftTableName.POLICY_BRIDGE, retained));
     }
 
     private static Stream<IpAddress> addresses(Collection<PolicyResource> resources) {
@@ -407,31 +421,38 @@ public final class NftPolicyTable implements PolicyTable {
                         each instanceof OpenPort port ? Stream.of(port.address()) : Stream.empty());
     }
 
-    private int write(Map<Family, PolicyTableState> from, Map<Family, PolicyTableState> to)
+    private int write(
+            Map<NftTableName, PolicyTableState> from, Map<NftTableName, PolicyTableState> to)
             throws IOException {
         try {
-            int operations = client.write(from, to);
-            generation += operations > 0 ? 1 : 0;
-            return operations;
+            var transaction = new NftTransaction();
+            to.forEach((family, state) ->
+                    state.writeChanges(
+                            from.getOrDefault(family, new PolicyTableState()),
+                            family,
+                            transaction));
+            return nftables.commit(transaction);
         } catch (Netlink.RejectedException rejected) {
             throw new IOException(
                     "failed to update the nftables tables %s: %s"
-                            .formatted(NAME, rejected.getMessage()),
+                            .formatted(NftTableName.POLICY.shortName(), rejected.getMessage()),
                     rejected);
         }
     }
 
     private void writeBootFile(PolicyFixedRules rules) throws IOException {
+        // The script fails if a table exists, so that it cannot close ports that are open.
         var script =
-                rules.families().stream().map(rules::closedScript).collect(Collectors.joining());
+                rules.families().stream()
+                        .map(family ->
+                                "create table "
+                                        + family.fullName()
+                                        + "\n"
+                                        + rules.table(family, true).script())
+                        .collect(Collectors.joining());
         if (!isEnforcing()
                 || !BoundedFileReader.head(bootFile, MAX_BOOT_FILE_BYTES).equals(script)) {
             AtomicFile.write(bootFile, script);
         }
-    }
-
-    private void nft(String script) throws IOException {
-        commands.run(script, "nft", "-f", "-");
-        generation++;
     }
 }

@@ -3,27 +3,27 @@
 package io.selvedge.driver.nft.policy;
 
 import io.selvedge.driver.ip.ProbeNamespace;
-import io.selvedge.driver.nft.policy.PolicyTableState.Family;
+import io.selvedge.driver.nft.NftTable;
+import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Digests;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.DnsFallbackPlan;
 import io.selvedge.ratelimit.FloodLimits;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.StringJoiner;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Renders the parts of the policy tables that do not depend on pods or policies, as nft(8) text.
+ * Generates the parts of the policy tables that do not depend on pods or policies.
  *
- * <p>A base chain contains only a jump to its rules. That jump is added in the transaction that
+ * <p>A base chain contains only {@link #jumps} to its rules. They are added in the transaction that
  * opens the ports of the running pods, so the fixed rules have no effect until then.
  *
  * <p>Many kernels lack {@code meta ibrname}, so the port filter cannot see the bridge of a port. It
@@ -39,6 +39,11 @@ record PolicyFixedRules(
     static final String DROP_EGRESS = "drop_egress";
     static final String DROP_CLOSED = "drop_closed";
     static final String DROP_SPOOFED = "drop_spoofed";
+
+    /** The base chain for the ingress rules, which exists only while a pod is isolated. */
+    static final String INGRESS_CHAIN = "ingress";
+
+    static final int INGRESS_PRIORITY = 5;
 
     /** The chains that drop a packet, each of which has a counter of the same name. */
     private static final List<String> DROPS =
@@ -75,39 +80,40 @@ record PolicyFixedRules(
         podCidrs = podCidrs.stream().sorted().distinct().toList();
     }
 
-    List<Family> families() {
-        return portFilter ? List.of(Family.values()) : List.of(Family.INET);
+    List<NftTableName> families() {
+        return portFilter ? NftPolicyTable.TABLES : List.of(NftTableName.POLICY);
     }
 
-    /** Returns the hook of each base chain. The chain's rules are in {@link #rulesOf}. */
-    static Map<String, String> baseChains(Family family) {
-        var hooks = new LinkedHashMap<String, String>();
-        if (family == Family.INET) {
-            // An accept verdict ends only one base chain, so each direction has its own.
-            hooks.put("egress", "forward priority 4");
-            hooks.put("ingress", "forward priority 5");
-            hooks.put("input", "input priority 4");
-            hooks.put("output", "output priority 4");
-        } else {
-            // These chains run before br_netfilter, and therefore before connection tracking.
+    /**
+     * Returns the chains to which each base chain jumps. The ports are always checked, but packets
+     * pass the chains that evaluate policies only while a pod on this node is isolated.
+     */
+    static Map<String, List<String>> jumps(NftTableName family, boolean isolated) {
+        var jumps = new TreeMap<String, List<String>>();
+        if (family == NftTableName.POLICY_BRIDGE) {
             Stream.of("prerouting", "forward", "output")
-                    .forEach(hook -> hooks.put(hook, hook + " priority -200"));
+                    .forEach(hook -> jumps.put(hook, List.of(hook + "_rules")));
+        } else if (isolated) {
+            // An accept verdict ends only one base chain, so each direction has its own.
+            jumps.put("forward", List.of("forward_ports", "egress_rules"));
+            jumps.put(INGRESS_CHAIN, List.of("ingress_rules"));
+            Stream.of("input", "output")
+                    .forEach(hook -> jumps.put(hook, List.of(hook + "_ports", hook + "_rules")));
+        } else {
+            Stream.of("forward", "input", "output")
+                    .forEach(hook -> jumps.put(hook, List.of(hook + "_ports")));
         }
-        return hooks;
-    }
-
-    static String rulesOf(String baseChain) {
-        return baseChain + "_rules";
+        return jumps;
     }
 
     /** Returns the declaration of each fixed set, by name. */
-    static Map<String, String> sets(Family family) {
+    static Map<String, String> sets(NftTableName family) {
         var sets = new LinkedHashMap<String, String>();
         for (int version : List.of(4, 6)) {
             var key = version == 4 ? "typeof ip saddr" : "typeof ip6 saddr";
             var type = "ipv%d_addr".formatted(version);
             sets.put("used" + version, key);
-            if (family == Family.BRIDGE) {
+            if (family == NftTableName.POLICY_BRIDGE) {
                 sets.put("open" + version, "type ifname . " + type);
                 continue;
             }
@@ -118,7 +124,7 @@ record PolicyFixedRules(
             }
         }
         sets.put("open_ports", "typeof iifname");
-        if (family == Family.BRIDGE) {
+        if (family == NftTableName.POLICY_BRIDGE) {
             Stream.of("ingress_ports", "isolated_ports")
                     .forEach(name -> sets.put(name, "typeof iifname"));
             sets.put("open_targets", "typeof iifname . " + TARGET);
@@ -134,65 +140,42 @@ record PolicyFixedRules(
         return sets;
     }
 
-    /** Returns the comments of the rules in each fixed chain, other than the base chains. */
-    Map<String, List<String>> comments(Family family) {
-        var comments = new LinkedHashMap<String, List<String>>();
-        chains(family)
-                .forEach((name, rules) ->
-                        comments.put(name, Collections.nCopies(rules.size(), comment(rules))));
-        return comments;
+    /**
+     * Returns the fixed part of a table.
+     *
+     * @param closed whether the base chains get their jumps, which closes all ports of a new table
+     */
+    NftTable table(NftTableName family, boolean closed) {
+        var table = NftTable.builder(family);
+        DROPS.forEach(table::counter);
+        sets(family).forEach(table::set);
+        chains(family).forEach(table::chain);
+        jumps(family, false)
+                .forEach((chain, targets) -> {
+                    // The bridge's chains run before br_netfilter, and therefore before connection
+                    // tracking.
+                    var hook =
+                            "filter hook %s priority %d"
+                                    .formatted(
+                                            chain,
+                                            family == NftTableName.POLICY
+                                                    ? INGRESS_PRIORITY - 1
+                                                    : -200);
+                    if (closed) {
+                        table.baseChain(chain, hook, "jump " + targets.getFirst());
+                    } else {
+                        table.declareChain(chain, hook);
+                    }
+                });
+        return table.build();
     }
 
-    /** Returns a script that writes the fixed rules, and preserves elements and counters. */
-    String script(Family family) {
-        var text = new StringBuilder("table " + family.table + " {\n");
-        DROPS.forEach(name -> text.append("counter %s { }\n".formatted(name)));
-        sets(family)
-                .forEach((name, type) ->
-                        text.append(
-                                "%s %s { %s; }\n"
-                                        .formatted(
-                                                type.endsWith("verdict") ? "map" : "set",
-                                                name,
-                                                type)));
-        baseChains(family)
-                .forEach((name, hook) ->
-                        text.append(
-                                "chain %s { type filter hook %s; policy accept; }\n"
-                                        .formatted(name, hook)));
-        var chains = chains(family);
-        chains.keySet().forEach(name -> text.append("chain %s { }\n".formatted(name)));
-        text.append("}\n");
-        chains.forEach((name, rules) -> {
-            text.append("flush chain %s %s\n".formatted(family.table, name));
-            var start = "add rule " + family.table + " " + name + " ";
-            var end = " comment \"" + comment(rules) + "\"\n";
-            for (var rule : rules) {
-                text.append(start).append(rule).append(end);
-            }
-        });
-        return text.toString();
-    }
-
-    /** Returns a script that creates a table with closed ports, and fails if the table exists. */
-    String closedScript(Family family) {
-        var text = new StringBuilder("create table " + family.table + "\n" + script(family));
-        for (var name : baseChains(family).keySet()) {
-            text.append("add rule %s %s jump %s\n".formatted(family.table, name, rulesOf(name)));
-        }
-        return text.toString();
-    }
-
-    private static String comment(List<String> rules) {
-        return Digests.shortHex(String.join("\n", rules));
-    }
-
-    private Map<String, List<String>> chains(Family family) {
+    private Map<String, List<String>> chains(NftTableName family) {
         var chains = new LinkedHashMap<String, List<String>>();
         for (var name : DROPS) {
             chains.put(name, List.of("counter name \"%s\" drop".formatted(name)));
         }
-        if (family == Family.INET) {
+        if (family == NftTableName.POLICY) {
             addConnectionChains(chains);
         } else {
             addSenderChains(chains);
@@ -221,11 +204,10 @@ record PolicyFixedRules(
                         LISTENER_REPORT + " accept",
                         "ip6 saddr fe80::/10 drop",
                         "goto drop_closed"));
+        chains.put("forward_ports", List.of(fromPods, toPods));
         chains.put(
                 "egress_rules",
                 List.of(
-                        fromPods,
-                        toPods,
                         STATELESS + " goto egress_stateless",
                         "ct state related jump egress_related",
                         "ct original IP saddr vmap @egressN"));
@@ -274,7 +256,7 @@ record PolicyFixedRules(
                         "ct original IP saddr . ct reply IP saddr @ingress_podsN accept",
                         "ct original IP saddr PROBES accept"));
         chains.put(
-                "input_rules",
+                "input_ports",
                 List.of(
                         // Frames to 01:80:c2:00:00:0x reach the host without passing the bridge.
                         "meta pkttype multicast iifname @open_ports goto drop_closed",
@@ -282,7 +264,10 @@ record PolicyFixedRules(
                                 + LINK_LOCAL
                                 + " goto drop_closed",
                         "iifname != \"%s\" accept".formatted(bridge),
-                        "jump check_source",
+                        "jump check_source"));
+        chains.put(
+                "input_rules",
+                List.of(
                         STATELESS + " goto input_stateless",
                         ERROR + " accept",
                         "ct original IP saddr vmap @egress_to_nodeN"));
@@ -292,11 +277,14 @@ record PolicyFixedRules(
                         DISCOVERY + " accept",
                         "IP saddr . IP saddr @egress_to_node_podsN goto drop_egress"));
         chains.put(
-                "output_rules",
+                "output_ports",
                 List.of(
                         "oifname != \"%s\" accept".formatted(bridge),
                         DISCOVERY + " accept",
-                        toPods,
+                        toPods));
+        chains.put(
+                "output_rules",
+                List.of(
                         // Errors and resets about forwarded connections are related packets.
                         "ct state established ct original IP saddr vmap @egress_to_nodeN"));
     }

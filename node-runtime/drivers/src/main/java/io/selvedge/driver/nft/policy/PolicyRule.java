@@ -3,6 +3,7 @@
 package io.selvedge.driver.nft.policy;
 
 import io.selvedge.driver.netlink.NetlinkRequest;
+import io.selvedge.driver.nft.NftTransaction;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Digests;
 import io.selvedge.model.TransportProtocol;
@@ -19,9 +20,6 @@ import java.util.List;
  * @param expressions the encoded expressions; empty for a rule that was read from the kernel
  */
 record PolicyRule(String comment, Bytes expressions) {
-    static final int ACCEPT = 1;
-    static final int JUMP = -3;
-    static final int GOTO = -4;
 
     private static final int VERDICT_REGISTER = 0;
     private static final int FIRST_REGISTER = 8;
@@ -47,25 +45,17 @@ record PolicyRule(String comment, Bytes expressions) {
     /**
      * Encodes a rule.
      *
-     * @param chain the target of the verdict, or empty for {@link #ACCEPT}
+     * @param chain the target of the verdict, or empty for {@link NftTransaction#ACCEPT}
      */
     static PolicyRule of(List<Condition> conditions, int verdict, String chain) {
         var rule = new NetlinkRequest().message(0, 0, 0, 0);
         conditions.forEach(condition -> condition.write(rule));
         expression(rule, "immediate").number(1, VERDICT_REGISTER).begin(2);
-        writeVerdict(rule, verdict, chain);
+        NftTransaction.writeVerdict(rule, verdict, chain);
         rule.end().end().end();
         var bytes = rule.attributes();
         return new PolicyRule(
                 HexFormat.of().formatHex(Digests.sha256().digest(bytes), 0, 8), Bytes.of(bytes));
-    }
-
-    static void writeVerdict(NetlinkRequest request, int verdict, String chain) {
-        request.begin(2).number(1, verdict);
-        if (!chain.isEmpty()) {
-            request.text(2, chain);
-        }
-        request.end();
     }
 
     /** Looks up one end of the connection. It is false for a connection of the other family. */

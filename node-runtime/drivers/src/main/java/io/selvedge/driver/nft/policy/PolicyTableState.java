@@ -2,10 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft.policy;
 
+import io.selvedge.driver.nft.NftElement;
+import io.selvedge.driver.nft.NftTableName;
+import io.selvedge.driver.nft.NftTransaction;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Cidr;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -19,28 +21,11 @@ import java.util.Set;
  * @param chains the rules of each chain, by name
  * @param sets the elements of each set or map, by name
  */
-record PolicyTableState(Map<String, List<PolicyRule>> chains, Map<String, Set<Element>> sets) {
+record PolicyTableState(Map<String, List<PolicyRule>> chains, Map<String, Set<NftElement>> sets) {
     private static final int DEVICE_NAME_BYTES = 16;
 
     PolicyTableState() {
         this(new HashMap<>(), new HashMap<>());
-    }
-
-    /** The nftables family of a policy table. */
-    enum Family {
-        INET(1, "inet"),
-        BRIDGE(7, "bridge");
-
-        /** The NFPROTO_ constant. */
-        final int number;
-
-        /** The family and the name of the table, as nft(8) expects them. */
-        final String table;
-
-        Family(int number, String keyword) {
-            this.number = number;
-            this.table = keyword + " " + NftPolicyTable.NAME;
-        }
     }
 
     /** The type of a set that rules create on demand. The set's name starts with its type. */
@@ -69,30 +54,62 @@ record PolicyTableState(Map<String, List<PolicyRule>> chains, Map<String, Set<El
     }
 
     /**
-     * An element of a set or a verdict map.
-     *
-     * @param end the first key after an interval; empty if there is none
-     * @param chain the chain to which a map element jumps; empty in a set
+     * Adds the operations that turn another state into this state. Each object is created before
+     * its first reference, and deleted after its last one.
      */
-    record Element(Bytes key, Bytes end, String chain) {
-        /** Concatenates fields, each of which must be padded to a multiple of four bytes. */
-        static Element of(Bytes... fields) {
-            var key = ByteBuffer.allocate(Arrays.stream(fields).mapToInt(Bytes::size).sum());
-            Arrays.stream(fields).forEach(field -> key.put(field.toArray()));
-            return new Element(Bytes.of(key.array()), Bytes.EMPTY, "");
-        }
-
-        static Element of(Cidr cidr) {
-            var end = cidr.base().bytes().toArray();
-            // Add one at the last bit of the prefix.
-            int sum = 0x80 >> Math.floorMod(cidr.length() - 1, Byte.SIZE);
-            for (int at = Math.floorDiv(cidr.length() - 1, Byte.SIZE); at >= 0; at--) {
-                sum += Byte.toUnsignedInt(end[at]);
-                end[at] = (byte) sum;
-                sum >>= Byte.SIZE;
+    void writeChanges(PolicyTableState from, NftTableName table, NftTransaction transaction) {
+        var rewritten = new ArrayList<>(minus(chains.keySet(), from.chains.keySet()));
+        for (var chain : rewritten) {
+            if (chain.equals(PolicyFixedRules.INGRESS_CHAIN)) {
+                transaction.addForwardChain(table, chain, PolicyFixedRules.INGRESS_PRIORITY);
+            } else {
+                transaction.addChain(table, chain);
             }
-            return new Element(cidr.base().bytes(), sum == 0 ? Bytes.of(end) : Bytes.EMPTY, "");
         }
+        from.chains.forEach((chain, rules) -> {
+            var desired = chains.get(chain);
+            if (desired == null || !comments(rules).equals(comments(desired))) {
+                transaction.flushChain(table, chain);
+                rewritten.add(chain);
+            }
+        });
+        sets.forEach((set, desired) -> {
+            if (!from.sets.containsKey(set)) {
+                addSet(table, set, transaction);
+            }
+            var installed = from.sets.getOrDefault(set, Set.of());
+            transaction.deleteElements(table, set, minus(installed, desired));
+            transaction.addElements(table, set, minus(desired, installed));
+        });
+        for (var chain : rewritten) {
+            chains.getOrDefault(chain, List.of())
+                    .forEach(rule ->
+                            transaction.appendRule(
+                                    table, chain, rule.expressions(), rule.comment()));
+        }
+        minus(from.sets.keySet(), sets.keySet()).forEach(set -> transaction.deleteSet(table, set));
+        minus(from.chains.keySet(), chains.keySet())
+                .forEach(chain -> transaction.deleteChain(table, chain));
+    }
+
+    private static void addSet(NftTableName table, String set, NftTransaction transaction) {
+        boolean v6 = SetType.isV6(set);
+        int type = v6 ? 8 : 7;
+        int length = v6 ? 16 : 4;
+        if (SetType.PORTS.isTypeOf(set)) {
+            // The key is an address, a protocol (type 12) and a port (type 13).
+            transaction.addSet(table, set, type << 12 | 12 << 6 | 13, length + 8, false);
+        } else {
+            transaction.addSet(table, set, type, length, SetType.CIDRS.isTypeOf(set));
+        }
+    }
+
+    private static List<String> comments(List<PolicyRule> rules) {
+        return rules.stream().map(PolicyRule::comment).toList();
+    }
+
+    private static <T> List<T> minus(Set<T> all, Set<T> excluded) {
+        return all.stream().filter(each -> !excluded.contains(each)).toList();
     }
 
     /** Returns a device name as a field of a key. */

@@ -2,9 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft.policy;
 
+import io.selvedge.driver.nft.NftElement;
+import io.selvedge.driver.nft.NftTableName;
+import io.selvedge.driver.nft.NftTransaction;
 import io.selvedge.driver.nft.policy.PolicyRule.Condition;
-import io.selvedge.driver.nft.policy.PolicyTableState.Element;
-import io.selvedge.driver.nft.policy.PolicyTableState.Family;
 import io.selvedge.driver.nft.policy.PolicyTableState.SetType;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
@@ -61,17 +62,21 @@ final class PolicyTranslator {
     /** The number of uses of each set, and of each object that several resources can need. */
     private final Map<TableObject, Integer> references = new HashMap<>();
 
+    /** The number of pod chains, which is zero while no pod is isolated. */
+    private int podChains;
+
     /**
      * The part of the tables that a change affects, before and after the change. A set is listed
      * with only its affected elements, and is missing from a state in which it does not exist.
      */
-    record Difference(Map<Family, PolicyTableState> from, Map<Family, PolicyTableState> to) {}
+    record Difference(
+            Map<NftTableName, PolicyTableState> from, Map<NftTableName, PolicyTableState> to) {}
 
     private sealed interface TableObject {}
 
-    private record NamedSet(Family family, String name) implements TableObject {}
+    private record NamedSet(NftTableName family, String name) implements TableObject {}
 
-    private record SharedElement(NamedSet set, Element element) implements TableObject {}
+    private record SharedElement(NamedSet set, NftElement element) implements TableObject {}
 
     private record EntryChain(String name) implements TableObject {}
 
@@ -93,16 +98,14 @@ final class PolicyTranslator {
     }
 
     /** Returns the whole content of the tables. It must be called once, before any change. */
-    Map<Family, PolicyTableState> start(Collection<PolicyResource> all) {
+    Map<NftTableName, PolicyTableState> start(Collection<PolicyResource> all) {
         var tables = apply(List.of(), all).to();
         tables.forEach((family, table) -> {
             for (var name : PolicyFixedRules.sets(family).keySet()) {
                 table.sets().putIfAbsent(name, Set.of());
                 count(new NamedSet(family, name), 1);
             }
-            for (var name : PolicyFixedRules.baseChains(family).keySet()) {
-                table.chains().put(name, List.of(jump(PolicyFixedRules.rulesOf(name))));
-            }
+            table.chains().putAll(baseChains(family, podChains > 0));
         });
         return tables;
     }
@@ -118,6 +121,8 @@ final class PolicyTranslator {
                 localAddresses(Stream.concat(removed.stream(), added.stream()))
                         .collect(Collectors.toSet());
         var existed = new HashMap<NamedSet, Boolean>();
+
+        boolean isolatedBefore = podChains > 0;
         var from = new Collector(-1, existed);
         addresses.forEach(from::collectPod);
         removed.forEach(from::collect);
@@ -132,12 +137,28 @@ final class PolicyTranslator {
                 to.elements(set);
             }
         });
+        if (isolatedBefore != (podChains > 0)) {
+            from.table(NftTableName.POLICY)
+                    .chains()
+                    .putAll(baseChains(NftTableName.POLICY, isolatedBefore));
+            to.table(NftTableName.POLICY)
+                    .chains()
+                    .putAll(baseChains(NftTableName.POLICY, !isolatedBefore));
+        }
         return new Difference(from.tables, to.tables);
     }
 
+    private static Map<String, List<PolicyRule>> baseChains(NftTableName family, boolean isolated) {
+        var chains = new HashMap<String, List<PolicyRule>>();
+        PolicyFixedRules.jumps(family, isolated)
+                .forEach((chain, targets) ->
+                        chains.put(chain, targets.stream().map(PolicyTranslator::jump).toList()));
+        return chains;
+    }
+
     /** Returns whether the port filter has an open port with this device name. */
-    boolean isOpen(Element port) {
-        var set = new NamedSet(Family.BRIDGE, OPEN_PORTS);
+    boolean isOpen(NftElement port) {
+        var set = new NamedSet(NftTableName.POLICY_BRIDGE, OPEN_PORTS);
         return references.containsKey(new SharedElement(set, port));
     }
 
@@ -162,7 +183,8 @@ final class PolicyTranslator {
 
     /** Collects the objects that a change removes (sign -1) or adds (sign +1). */
     private final class Collector {
-        private final Map<Family, PolicyTableState> tables = new EnumMap<>(Family.class);
+        private final Map<NftTableName, PolicyTableState> tables =
+                new EnumMap<>(NftTableName.class);
         private final int sign;
 
         /** Whether each set that the change affects existed before the change. */
@@ -177,18 +199,22 @@ final class PolicyTranslator {
         void collect(PolicyResource resource) {
             switch (resource) {
                 case OpenPort port -> updatePod(port.address(), port);
-                case PodChain pod -> updatePod(pod.address(), pod);
+                case PodChain pod -> {
+                    podChains += sign;
+                    updatePod(pod.address(), pod);
+                }
                 case Chain chain -> addChain(chain);
                 case AddressElement(var set, var address) ->
                         addUnique(
                                 SetType.ADDRESSES.nftName(set, address.isV6()),
-                                Element.of(address.bytes()));
+                                NftElement.of(address.bytes()));
                 case CidrElement(var set, var cidr) ->
-                        addUnique(SetType.CIDRS.nftName(set, cidr.isV6()), Element.of(cidr));
+                        addUnique(
+                                SetType.CIDRS.nftName(set, cidr.isV6()), NftElement.interval(cidr));
                 case PortElement(var set, var address, var protocol, int port) ->
                         addUnique(
                                 SetType.PORTS.nftName(set, address.isV6()),
-                                Element.of(address.bytes(), PolicyRule.portKey(protocol, port)));
+                                NftElement.of(address.bytes(), PolicyRule.portKey(protocol, port)));
             }
         }
 
@@ -219,11 +245,13 @@ final class PolicyTranslator {
         }
 
         private void addChain(Chain chain) {
-            var sets = new HashMap<String, Set<Element>>();
-            table(Family.INET).chains().put(CHAIN_PREFIX + chain.name(), translate(chain, sets));
+            var sets = new HashMap<String, Set<NftElement>>();
+            table(NftTableName.POLICY)
+                    .chains()
+                    .put(CHAIN_PREFIX + chain.name(), translate(chain, sets));
             sets.forEach((name, constants) -> {
-                use(new NamedSet(Family.INET, name));
-                constants.forEach(element -> addShared(Family.INET, name, element));
+                use(new NamedSet(NftTableName.POLICY, name));
+                constants.forEach(element -> addShared(NftTableName.POLICY, name, element));
             });
         }
 
@@ -236,10 +264,11 @@ final class PolicyTranslator {
             var entry = pod.hook() == Hook.EGRESS_TO_NODE ? target : hook + "_" + target;
             if (!entry.equals(target) && count(new EntryChain(entry), sign)) {
                 var rules = List.of(jump(hook + "_exempt"), jump(target));
-                table(Family.INET).chains().put(entry, rules);
+                table(NftTableName.POLICY).chains().put(entry, rules);
             }
-            addShared(Family.INET, hook + version, new Element(address, Bytes.EMPTY, entry));
-            addShared(Family.INET, hook + "_pods" + version, Element.of(address, address));
+            addShared(NftTableName.POLICY, hook + version, NftElement.jump(address, entry));
+            addShared(
+                    NftTableName.POLICY, hook + "_pods" + version, NftElement.of(address, address));
         }
 
         private void addPort(OpenPort port, Set<Hook> hooks) {
@@ -247,8 +276,8 @@ final class PolicyTranslator {
             var address = port.address().bytes();
             int version = version(port.address());
             for (var family : fixed.families()) {
-                addShared(family, "used" + version, Element.of(address));
-                addShared(family, OPEN_PORTS, Element.of(device));
+                addShared(family, "used" + version, NftElement.of(address));
+                addShared(family, OPEN_PORTS, NftElement.of(device));
             }
             addToPortFilter("open" + version, device, address);
             if (port.mac().size() > 0) {
@@ -270,11 +299,11 @@ final class PolicyTranslator {
 
         private void addToPortFilter(String set, Bytes... key) {
             if (fixed.portFilter()) {
-                addShared(Family.BRIDGE, set, Element.of(key));
+                addShared(NftTableName.POLICY_BRIDGE, set, NftElement.of(key));
             }
         }
 
-        private void addShared(Family family, String name, Element element) {
+        private void addShared(NftTableName family, String name, NftElement element) {
             var set = new NamedSet(family, name);
             if (count(new SharedElement(set, element), sign)) {
                 use(set);
@@ -283,9 +312,9 @@ final class PolicyTranslator {
         }
 
         /** Adds an element that only one resource needs. */
-        private void addUnique(String name, Element element) {
+        private void addUnique(String name, NftElement element) {
             if (ipFamilies.contains(SetType.isV6(name))) {
-                var set = new NamedSet(Family.INET, name);
+                var set = new NamedSet(NftTableName.POLICY, name);
                 use(set);
                 elements(set).add(element);
             }
@@ -297,11 +326,11 @@ final class PolicyTranslator {
         }
 
         /** Returns the collected elements of a set, and lists the set if it is not yet listed. */
-        Set<Element> elements(NamedSet set) {
+        Set<NftElement> elements(NamedSet set) {
             return table(set.family()).sets().computeIfAbsent(set.name(), _ -> new HashSet<>());
         }
 
-        private PolicyTableState table(Family family) {
+        private PolicyTableState table(NftTableName family) {
             return Objects.requireNonNull(tables.get(family));
         }
     }
@@ -311,7 +340,7 @@ final class PolicyTranslator {
     }
 
     private static PolicyRule jump(String chain) {
-        return PolicyRule.of(List.of(), PolicyRule.JUMP, chain);
+        return PolicyRule.of(List.of(), NftTransaction.JUMP, chain);
     }
 
     /**
@@ -319,7 +348,7 @@ final class PolicyTranslator {
      *
      * @param sets receives the sets to which the rules refer, with the elements of constant sets
      */
-    private List<PolicyRule> translate(Chain chain, Map<String, Set<Element>> sets) {
+    private List<PolicyRule> translate(Chain chain, Map<String, Set<NftElement>> sets) {
         var rules = new ArrayList<PolicyRule>();
         for (var rule : chain.rules()) {
             boolean anyFamily = rule.matches().stream().allMatch(Match.PortRange.class::isInstance);
@@ -346,7 +375,7 @@ final class PolicyTranslator {
     }
 
     private static List<Condition> alternatives(
-            Match match, boolean v6, Map<String, Set<Element>> sets) {
+            Match match, boolean v6, Map<String, Set<NftElement>> sets) {
         return switch (match) {
             case Match.Address(var side, var set, boolean negated) -> {
                 var name = declare(SetType.ADDRESSES.nftName(set, v6), sets);
@@ -364,7 +393,8 @@ final class PolicyTranslator {
                 // The name depends on the content, so rules with the same CIDRs share a set.
                 var digest = Digests.sha256Hex(cidrs.toString()).substring(0, 32);
                 var name = SetType.CIDRS.nftName("block." + digest, v6);
-                sets.put(name, cidrs.stream().map(Element::of).collect(Collectors.toSet()));
+                sets.put(
+                        name, cidrs.stream().map(NftElement::interval).collect(Collectors.toSet()));
                 yield List.of(PolicyRule.address(side, v6, name, false));
             }
             case Match.PortRange(var protocol, int first, int last) ->
@@ -379,25 +409,25 @@ final class PolicyTranslator {
         };
     }
 
-    private static String declare(String set, Map<String, Set<Element>> sets) {
+    private static String declare(String set, Map<String, Set<NftElement>> sets) {
         sets.put(set, Set.of());
         return set;
     }
 
     private static PolicyRule encode(List<Condition> conditions, ChainRule rule) {
         return switch (rule.verdict()) {
-            case Verdict.Accept() -> PolicyRule.of(conditions, PolicyRule.ACCEPT, "");
+            case Verdict.Accept() -> PolicyRule.of(conditions, NftTransaction.ACCEPT, "");
             case Verdict.Drop(var direction) ->
                     PolicyRule.of(
                             conditions,
-                            PolicyRule.GOTO,
+                            NftTransaction.GOTO,
                             direction == Direction.INGRESS
                                     ? PolicyFixedRules.DROP_INGRESS
                                     : PolicyFixedRules.DROP_EGRESS);
             case Verdict.Jump(var chain) ->
-                    PolicyRule.of(conditions, PolicyRule.JUMP, CHAIN_PREFIX + chain);
+                    PolicyRule.of(conditions, NftTransaction.JUMP, CHAIN_PREFIX + chain);
             case Verdict.Goto(var chain) ->
-                    PolicyRule.of(conditions, PolicyRule.GOTO, CHAIN_PREFIX + chain);
+                    PolicyRule.of(conditions, NftTransaction.GOTO, CHAIN_PREFIX + chain);
         };
     }
 }

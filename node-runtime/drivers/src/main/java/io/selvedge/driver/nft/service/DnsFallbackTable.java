@@ -3,6 +3,9 @@
 package io.selvedge.driver.nft.service;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.nft.NftTable;
+import io.selvedge.driver.nft.NftTableName;
+import io.selvedge.driver.nft.Nftables;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.DnsFallbackPlan;
 import java.io.IOException;
@@ -13,8 +16,6 @@ import java.nio.channels.DatagramChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,11 +33,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code serving}: the server has not stopped cleanly since the last heartbeat.
  * </ul>
  *
- * <p>The static methods are thread-safe, and instances are not.
+ * <p>Thread-safe.
  */
 public final class DnsFallbackTable {
-    public static final String NAME = "selvedge-dns-fallback";
-    public static final String TABLE = "inet " + NAME;
 
     /** The interval at which the DNS server must call {@link #sendHeartbeat}. */
     public static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(2);
@@ -62,18 +61,18 @@ public final class DnsFallbackTable {
 
     private static final int NAT_PRIORITY = DnsNatTable.PRIORITY - 1;
 
-    private static final Pattern EXPIRES = Pattern.compile("\"expires\": *(\\d+)");
-
     private static final String DNS = "meta l4proto { tcp, udp } th dport 53";
     private static final String FALLBACK =
             "meta l4proto { tcp, udp } th dport " + DnsFallbackPlan.PORT;
-    private static final String HUNG = "FLAG @watched FLAG != @alive ";
+
+    /** The only key of each set. */
+    private static final String FLAG = "meta mark & 0";
+
+    private static final String HUNG = FLAG + " @watched " + FLAG + " != @alive ";
 
     private final CommandRunner commands;
     private final Duration aliveTimeout;
     private final Duration drainTimeout;
-    private @Nullable DnsFallbackPlan applied;
-    private String listing = "";
 
     public DnsFallbackTable(CommandRunner commands) {
         this(commands, ALIVE_TIMEOUT, DRAIN_TIMEOUT);
@@ -122,10 +121,12 @@ public final class DnsFallbackTable {
      * cleanly or has not run since the host started.
      */
     public @Nullable Duration timeSinceHeartbeat() throws IOException {
-        var expires = EXPIRES.matcher(attempt("-j", "list set " + TABLE + " serving"));
-        return expires.find()
-                ? SERVING_TIMEOUT.minusSeconds(Long.parseLong(expires.group(1)))
-                : null;
+        try (var nftables = new Nftables(commands)) {
+            var remaining = nftables.expirations(NftTableName.DNS_FALLBACK, "serving");
+            return remaining.isEmpty()
+                    ? null
+                    : SERVING_TIMEOUT.minusSeconds(remaining.getFirst().toSeconds());
+        }
     }
 
     /**
@@ -133,93 +134,61 @@ public final class DnsFallbackTable {
      * preserved. Returns whether the rules were replaced.
      */
     public boolean apply(DnsFallbackPlan plan) throws IOException {
-        if (plan.equals(applied) && listing.equals(list())) {
-            return false;
+        try (var nftables = new Nftables(commands)) {
+            var table = table(plan);
+            if (nftables.isInstalled(table)) {
+                return false;
+            }
+            nftables.install(table);
+            return true;
         }
-        applied = null;
-        commands.run(script(plan), "nft", "-f", "-");
-        listing = list();
-        // Another program may have deleted the table before it was listed.
-        applied = listing.isEmpty() ? null : plan;
-        return true;
     }
 
     /** Deletes the table if it exists. */
     public void remove() throws IOException {
-        applied = null;
-        commands.run("add table %1$s\ndelete table %1$s\n".formatted(TABLE), "nft", "-f", "-");
-    }
-
-    private String list() throws IOException {
-        return attempt("--terse", "list table " + TABLE);
-    }
-
-    private String attempt(String option, String command) throws IOException {
-        return commands.attempt(Map.of(), "", List.of("nft", option, command)).stdout();
-    }
-
-    private String script(DnsFallbackPlan plan) {
-        var rules = new StringBuilder();
-        addSignalChains(rules);
-        if (!plan.equals(DnsFallbackPlan.NONE)) {
-            addDropChains(rules, plan);
+        try (var nftables = new Nftables(commands)) {
+            nftables.delete(NftTableName.DNS_FALLBACK);
         }
-        if (!plan.listeners().isEmpty()) {
-            addListenerChain(rules, plan);
+    }
+
+    private NftTable table(DnsFallbackPlan plan) {
+        var flag = "typeof meta mark; size 8; flags dynamic,timeout; timeout ";
+        var table =
+                NftTable.builder(NftTableName.DNS_FALLBACK)
+                        .set("alive", flag + aliveTimeout.toMillis() + "ms")
+                        .set("watched", flag + "10m")
+                        .set("closed", flag + "90s")
+                        .set("serving", flag + SERVING_TIMEOUT.toSeconds() + "s");
+        if (!plan.equals(DnsFallbackPlan.NONE)) {
+            addDropChains(table, plan);
         }
         if (!plan.redirects().isEmpty()) {
-            addRedirectChains(rules, plan);
+            addRedirectChains(table, plan);
         }
-        var sets =
-                """
-                table %s {
-                set alive { typeof meta mark; size 8; flags dynamic,timeout; timeout %dms; }
-                set watched { typeof meta mark; size 8; flags dynamic,timeout; timeout 10m; }
-                set closed { typeof meta mark; size 8; flags dynamic,timeout; timeout 90s; }
-                set serving { typeof meta mark; size 8; flags dynamic,timeout; timeout %ds; }
-                }
-                """
-                        .formatted(TABLE, aliveTimeout.toMillis(), SERVING_TIMEOUT.toSeconds());
-        return "%sflush table %s\ntable %2$s {\n%s}\n"
-                .formatted(sets, TABLE, rules.toString().replace("FLAG", "meta mark & 0"));
-    }
-
-    private void addSignalChains(StringBuilder rules) {
         var signal = "ip daddr " + SIGNAL_ADDRESS + " udp dport ";
-        chain(
-                rules,
-                "signals",
-                List.of(
-                        hook("filter", "output", -320),
-                        signal
-                                + HEARTBEAT_PORT
-                                + " meta skuid 0 update @alive { FLAG } update @watched { FLAG }"
-                                + " update @serving { FLAG } delete @closed { FLAG } notrack",
-                        signal
-                                + STOP_PORT
-                                + " meta skuid 0 update @closed { FLAG }"
-                                + " update @watched { FLAG timeout %dms }"
-                                        .formatted(drainTimeout.toMillis())
-                                + " delete @alive { FLAG } delete @serving { FLAG } notrack"));
-        chain(
-                rules,
-                "discard_signals",
-                List.of(
-                        hook("filter", "prerouting", -320),
-                        signal + "{ %d, %d } drop".formatted(HEARTBEAT_PORT, STOP_PORT)));
+        var heartbeat =
+                "%s%d meta skuid 0 update @alive { %s } update @watched { %3$s } update @serving { %3$s } delete @closed { %3$s } notrack"
+                        .formatted(signal, HEARTBEAT_PORT, FLAG);
+        var stop =
+                "%s%d meta skuid 0 update @closed { %s } update @watched { %3$s timeout %4$dms } delete @alive { %3$s } delete @serving { %3$s } notrack"
+                        .formatted(signal, STOP_PORT, FLAG, drainTimeout.toMillis());
+        addBaseChains(table, plan, "output", List.of(heartbeat, stop), List.of());
+        var discard = signal + "{ %d, %d } drop".formatted(HEARTBEAT_PORT, STOP_PORT);
+        addBaseChains(table, plan, "prerouting", List.of(discard), listenerRules(plan));
+        return table.build();
     }
 
     /**
      * Adds the chains that drop queries for which no socket exists. A resolver fails immediately
      * after a rejection, but retries after a timeout.
      */
-    private static void addDropChains(StringBuilder rules, DnsFallbackPlan plan) {
-        var input = new ArrayList<>(List.of(hook("filter", "input", -20)));
+    private static void addDropChains(NftTable.Builder table, DnsFallbackPlan plan) {
+        var input = new ArrayList<String>();
         plan.addresses().forEach(each -> input.add(to(each) + DNS + " jump drop_local"));
         plan.listeners().forEach(each -> input.add(to(each) + FALLBACK + " jump drop_remote"));
-        chain(rules, "drop_local", unlessListening("drop"));
-        chain(rules, "drop_remote", List.of("socket transparent 0 return", "drop"));
-        chain(rules, "input", input);
+        table.chain("drop_local", unlessListening("drop"));
+        table.chain("drop_remote", List.of("socket transparent 0 return", "drop"));
+        table.baseChain("input", "filter hook input priority -20", input);
     }
 
     /**
@@ -228,7 +197,7 @@ public final class DnsFallbackTable {
      * transparency is true for every ordinary socket, including those in TIME_WAIT.
      */
     private static List<String> unlessListening(String verdict) {
-        var closed = "update @closed { FLAG } delete @watched { FLAG } " + verdict;
+        var closed = "update @closed { %s } delete @watched { %1$s } ".formatted(FLAG) + verdict;
         return List.of("socket wildcard 1 " + closed, "socket transparent 0 return", closed);
     }
 
@@ -236,18 +205,16 @@ public final class DnsFallbackTable {
      * Translates the addresses of the fallback server to themselves. This hides the queries from
      * later NAT rules, such as the rule that maps the gateway address to the host's address.
      */
-    private static void addListenerChain(StringBuilder rules, DnsFallbackPlan plan) {
-        var nat = new ArrayList<>(List.of(hook("nat", "prerouting", NAT_PRIORITY)));
-        for (var each : plan.listeners()) {
-            nat.add("%s%s dnat %s to %s".formatted(to(each), FALLBACK, family(each), each));
-        }
-        chain(rules, "listeners", nat);
+    private static List<String> listenerRules(DnsFallbackPlan plan) {
+        return plan.listeners().stream()
+                .map(each -> "%s%s dnat %s to %s".formatted(to(each), FALLBACK, family(each), each))
+                .toList();
     }
 
-    private static void addRedirectChains(StringBuilder rules, DnsFallbackPlan plan) {
+    private static void addRedirectChains(NftTable.Builder table, DnsFallbackPlan plan) {
         var dnat = new ArrayList<String>();
         dnat.add("ct mark set ct mark | " + DnsFallbackPlan.CONNECTION_MARK);
-        var snat = new ArrayList<>(List.of(hook("nat", "postrouting", 80)));
+        var snat = new ArrayList<String>();
         for (var each : plan.redirects()) {
             var ip = family(each.address());
             dnat.add(
@@ -264,28 +231,32 @@ public final class DnsFallbackTable {
                     "%sct original %s daddr %s fib saddr type local snat %2$s to %s"
                             .formatted(to(each.server()), ip, each.address(), each.gateway()));
         }
-        chain(rules, "to_zone", List.of("ct original zone set " + ZONE));
-        chain(rules, "to_server", dnat);
-        chain(rules, "postrouting", snat);
+        table.chain("to_zone", List.of("ct original zone set " + ZONE));
+        table.chain("to_server", dnat);
+        table.baseChain("postrouting", "nat hook postrouting priority 80", snat);
         for (var target : List.of("zone", "server")) {
             var verdict = "goto to_" + target;
             var pods = new ArrayList<>(List.of(HUNG + "socket transparent 0 " + verdict));
             pods.addAll(unlessListening(verdict));
-            chain(rules, "by_socket_" + target, pods);
-            chain(rules, "by_flags_" + target, List.of("FLAG @closed " + verdict, HUNG + verdict));
+            table.chain("by_socket_" + target, pods);
+            table.chain(
+                    "by_flags_" + target, List.of(FLAG + " @closed " + verdict, HUNG + verdict));
         }
-        addRedirectHooks(rules, plan, "prerouting", "iifname \"%s\" ".formatted(plan.bridge()));
-        addRedirectHooks(rules, plan, "output", "");
     }
 
     /**
      * Adds the base chains of one hook. UDP is decided for each packet, before connection tracking,
      * and TCP for each connection. The NAT chain precedes those of Services and hostPorts.
      */
-    private static void addRedirectHooks(
-            StringBuilder rules, DnsFallbackPlan plan, String hook, String source) {
-        var raw = new ArrayList<>(List.of(hook("filter", hook, -310)));
-        var nat = new ArrayList<>(List.of(hook("nat", hook, NAT_PRIORITY)));
+    private static void addBaseChains(
+            NftTable.Builder table,
+            DnsFallbackPlan plan,
+            String hook,
+            List<String> signalRules,
+            List<String> listenerRules) {
+        var source = hook.equals("prerouting") ? "iifname \"%s\" ".formatted(plan.bridge()) : "";
+        var raw = new ArrayList<>(signalRules);
+        var nat = new ArrayList<>(listenerRules);
         for (var each : plan.redirects()) {
             var query = source + to(each.address());
             var test =
@@ -296,8 +267,10 @@ public final class DnsFallbackTable {
             nat.add("%sudp dport 53 ct original zone %d goto to_server".formatted(query, ZONE));
             nat.add("%stcp dport 53 goto %s_server".formatted(query, test));
         }
-        chain(rules, hook + "_raw", raw);
-        chain(rules, hook + "_nat", nat);
+        table.baseChain(hook + "_raw", "filter hook " + hook + " priority -310", raw);
+        if (!nat.isEmpty()) {
+            table.baseChain(hook + "_nat", "nat hook " + hook + " priority " + NAT_PRIORITY, nat);
+        }
     }
 
     private static String to(IpAddress address) {
@@ -306,13 +279,5 @@ public final class DnsFallbackTable {
 
     private static String family(IpAddress address) {
         return address.isV6() ? "ip6" : "ip";
-    }
-
-    private static String hook(String type, String hook, int priority) {
-        return "type %s hook %s priority %d; policy accept;".formatted(type, hook, priority);
-    }
-
-    private static void chain(StringBuilder rules, String name, List<String> lines) {
-        rules.append("chain %s {\n%s\n}\n".formatted(name, String.join("\n", lines)));
     }
 }

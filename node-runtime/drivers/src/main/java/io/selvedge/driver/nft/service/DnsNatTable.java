@@ -3,14 +3,14 @@
 package io.selvedge.driver.nft.service;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.nft.NftTable;
+import io.selvedge.driver.nft.NftTableName;
+import io.selvedge.driver.nft.Nftables;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.PodDnsPath;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +22,6 @@ import org.jspecify.annotations.Nullable;
  * firewalls accept the responses.
  */
 public final class DnsNatTable {
-    public static final String NAME = "selvedge-dns-nat";
-    public static final String TABLE = "inet " + NAME;
 
     /**
      * The priority of the DNAT chains. The kernel allows only one earlier priority for NAT chains,
@@ -31,12 +29,10 @@ public final class DnsNatTable {
      */
     static final int PRIORITY = -198;
 
-    private static final String DELETE = "add table %1$s\ndelete table %1$s\n".formatted(TABLE);
     private static final String QUERY = " meta l4proto { tcp, udp } th dport 53 ";
 
     private final CommandRunner commands;
     private @Nullable PodDnsPath applied;
-    private String listing = "";
 
     public DnsNatTable(CommandRunner commands) {
         this.commands = commands;
@@ -49,21 +45,21 @@ public final class DnsNatTable {
      * @param verify whether another program may have changed the table since the last call
      */
     public void apply(PodDnsPath path, boolean verify) throws IOException {
-        if (path.equals(applied) && (!verify || listing.equals(list()))) {
+        if (path.equals(applied) && !verify) {
             return;
         }
         applied = null;
-        commands.run(path.servers().isEmpty() ? DELETE : DELETE + script(path), "nft", "-f", "-");
-        listing = list();
-        // Another program may have deleted the table before it was listed.
-        applied = listing.isEmpty() == path.servers().isEmpty() ? path : null;
+        try (var nftables = new Nftables(commands)) {
+            if (path.servers().isEmpty()) {
+                nftables.delete(NftTableName.DNS_NAT);
+            } else if (!nftables.isInstalled(table(path))) {
+                nftables.replace(table(path));
+            }
+        }
+        applied = path;
     }
 
-    private String list() throws IOException {
-        return commands.attempt(Map.of(), "", List.of("nft", "list table " + TABLE)).stdout();
-    }
-
-    private static String script(PodDnsPath path) {
+    private static NftTable table(PodDnsPath path) {
         var pods = new ArrayList<String>();
         var host = new ArrayList<String>();
         var hostSources = new ArrayList<String>();
@@ -77,11 +73,12 @@ public final class DnsNatTable {
         }
         for (var address : path.clusterIps()) {
             var rule = dnat(address, path.serverFor(address));
-            var cidrs =
-                    Cidr.merged(path.podsFor(address)).stream()
-                            .map(Cidr::toString)
-                            .collect(Collectors.joining(", "));
-            pods.add("%s saddr { %s } %s".formatted(family(address), cidrs, rule));
+            pods.add(
+                    "%s saddr %s %s"
+                            .formatted(
+                                    family(address),
+                                    NftTable.anonymousSet(Cidr.merged(path.podsFor(address))),
+                                    rule));
             host.add(rule);
         }
         host.add(
@@ -89,12 +86,11 @@ public final class DnsNatTable {
                         .formatted(
                                 PodDnsPath.STUB_CLIENT,
                                 dnat(PodDnsPath.STUB_RESOLVER, PodDnsPath.STUB_RESOLVER)));
-        return "table %s {\n%s%s%s}\n"
-                .formatted(
-                        TABLE,
-                        chain("prerouting", PRIORITY, pods),
-                        chain("output", PRIORITY, host),
-                        chain("postrouting", 85, hostSources));
+        return NftTable.builder(NftTableName.DNS_NAT)
+                .baseChain("prerouting", "nat hook prerouting priority " + PRIORITY, pods)
+                .baseChain("output", "nat hook output priority " + PRIORITY, host)
+                .baseChain("postrouting", "nat hook postrouting priority 85", hostSources)
+                .build();
     }
 
     private static String dnat(IpAddress from, IpAddress to) {
@@ -103,10 +99,5 @@ public final class DnsNatTable {
 
     private static String family(IpAddress address) {
         return address.isV6() ? "ip6" : "ip";
-    }
-
-    private static String chain(String hook, int priority, List<String> rules) {
-        return "chain %1$s {\ntype nat hook %1$s priority %2$d; policy accept;\n%3$s\n}\n"
-                .formatted(hook, priority, String.join("\n", rules));
     }
 }

@@ -2,25 +2,27 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft.service;
 
+import io.selvedge.driver.nft.NftElement;
+import io.selvedge.driver.nft.NftTableName;
+import io.selvedge.driver.nft.Nftables;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.service.ServiceFrontend;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * An element of a set or map in the Service table, in the kernel's binary encoding. Each field of a
- * concatenation is padded to whole 32-bit words.
- *
- * @param data the value of a map entry, or the last key of a range in {@link
- *     NftServiceSet#SOURCES}; empty for an element of another set
- */
-record NftServiceElement(NftServiceSet set, boolean v6, Bytes key, Bytes data) {
+/** An element of a set or map in the Service table. */
+record NftServiceElement(NftServiceSet set, boolean v6, NftElement element) {
     /**
      * The maximum number of backends per Service frontend, which is also the spacing of backend
      * indexes in the nftables map. A frontend with n backends uses the indexes from {@code n *
@@ -62,40 +64,25 @@ record NftServiceElement(NftServiceSet set, boolean v6, Bytes key, Bytes data) {
     /** Passes all set elements of a frontend to a consumer. */
     static void of(ServiceFrontend frontend, Consumer<NftServiceElement> consumer) {
         var entry = frontend.entry();
-        boolean v6 = entry.address().isV6();
+        BiConsumer<NftServiceSet, NftElement> add =
+                (set, element) ->
+                        consumer.accept(
+                                new NftServiceElement(set, entry.address().isV6(), element));
         if (entry.kind() == ServiceFrontend.Kind.NODE_PORT_EXTERNAL) {
-            consumer.accept(
-                    new NftServiceElement(
-                            NftServiceSet.LOCAL_PORTS,
-                            v6,
-                            bytes(port(fields(), entry)),
-                            Bytes.EMPTY));
-            return; // No backend elements are needed, because external clients use those of the
-            // NodePort's frontend for tunnel traffic.
+            // External clients use the backends of the NodePort's frontend for tunnel traffic.
+            add.accept(NftServiceSet.LOCAL_PORTS, key(port(fields(), entry)));
+            return;
         }
         if (entry.kind() == ServiceFrontend.Kind.NODE_PORT) {
-            consumer.accept(
-                    new NftServiceElement(
-                            NftServiceSet.NODE_PORTS,
-                            v6,
-                            bytes(port(fields(), entry)),
-                            Bytes.EMPTY));
+            add.accept(NftServiceSet.NODE_PORTS, key(port(fields(), entry)));
         }
         for (var flag : flags(frontend)) {
-            consumer.accept(
-                    new NftServiceElement(
-                            NftServiceSet.FLAGS,
-                            v6,
-                            bytes(number(frontendKey(entry), flag.number)),
-                            Bytes.EMPTY));
+            add.accept(NftServiceSet.FLAGS, key(number(frontendKey(entry), flag.number)));
         }
         for (var range : Objects.requireNonNullElse(frontend.sources(), List.<Cidr>of())) {
-            consumer.accept(
-                    new NftServiceElement(
-                            NftServiceSet.SOURCES,
-                            v6,
-                            bytes(frontendKey(entry).put(range.base().bytes().toArray())),
-                            bytes(frontendKey(entry).put(lastAddress(range)))));
+            add.accept(
+                    NftServiceSet.SOURCES,
+                    NftElement.range(bytes(frontendKey(entry)), List.of(range)));
         }
         int backendCount = backendCount(frontend);
         int firstIndex =
@@ -103,37 +90,46 @@ record NftServiceElement(NftServiceSet set, boolean v6, Bytes key, Bytes data) {
                         + (entry.kind() == ServiceFrontend.Kind.EXTERNAL ? EXTERNAL_INDEXES : 0);
         for (int i = 0; i < backendCount; i++) {
             var backend = frontend.backends().get(i);
-            consumer.accept(
-                    new NftServiceElement(
-                            NftServiceSet.of(entry.protocol()),
-                            v6,
-                            bytes(
-                                    number(
-                                            address(entry).putInt(entry.port() << Short.SIZE),
-                                            firstIndex + i)),
-                            bytes(
-                                    fields().put(backend.address().bytes().toArray())
-                                            .putInt(backend.port() << Short.SIZE))));
+            var key = number(address(entry).putInt(entry.port() << Short.SIZE), firstIndex + i);
+            var data =
+                    fields().put(backend.address().bytes().toArray())
+                            .putInt(backend.port() << Short.SIZE);
+            add.accept(
+                    NftServiceSet.of(entry.protocol()),
+                    new NftElement(bytes(key), NftElement.ValueKind.DATA, bytes(data)));
         }
         if (frontend.affinitySeconds() > 0
                 && entry.kind() != ServiceFrontend.Kind.NODE_PORT_FROM_TUNNEL
                 && entry.kind() != ServiceFrontend.Kind.EXTERNAL_FROM_NODE) {
-            consumer.accept(
-                    new NftServiceElement(
-                            NftServiceSet.AFFINITY,
-                            v6,
-                            bytes(number(frontendKey(entry), frontend.affinitySeconds())),
-                            Bytes.EMPTY));
+            add.accept(
+                    NftServiceSet.AFFINITY,
+                    key(number(frontendKey(entry), frontend.affinitySeconds())));
         }
         for (var pod : frontend.hairpins()) {
             var address = pod.bytes().toArray();
-            consumer.accept(
-                    new NftServiceElement(
-                            NftServiceSet.HAIRPINS,
-                            v6,
-                            bytes(frontendKey(entry).put(address).put(address)),
-                            Bytes.EMPTY));
+            add.accept(NftServiceSet.HAIRPINS, key(frontendKey(entry).put(address).put(address)));
         }
+    }
+
+    /** Reads the elements of a set from the kernel. */
+    static Stream<NftServiceElement> read(Nftables nftables, NftServiceSet set, boolean v6)
+            throws IOException {
+        return nftables.elements(NftTableName.SERVICES, set.nftName(v6)).stream()
+                .map(each -> new NftServiceElement(set, v6, each));
+    }
+
+    /** Groups elements by the name of their set. */
+    static Map<String, List<NftElement>> bySet(Collection<NftServiceElement> elements) {
+        return elements.stream()
+                .collect(
+                        Collectors.groupingBy(
+                                each -> each.set.nftName(each.v6),
+                                Collectors.mapping(
+                                        NftServiceElement::element, Collectors.toList())));
+    }
+
+    private static NftElement key(ByteBuffer fields) {
+        return NftElement.of(bytes(fields));
     }
 
     private static List<Flag> flags(ServiceFrontend frontend) {
@@ -156,14 +152,6 @@ record NftServiceElement(NftServiceSet set, boolean v6, Bytes key, Bytes data) {
                 : Stream.concat(flags.stream(), Stream.of(Flag.RESTRICTED)).toList();
     }
 
-    private static byte[] lastAddress(Cidr range) {
-        var address = range.base().bytes().toArray();
-        for (int bit = range.length(); bit < range.base().bits(); bit++) {
-            address[bit / Byte.SIZE] |= (byte) (0x80 >> (bit % Byte.SIZE));
-        }
-        return address;
-    }
-
     /**
      * Returns the number of a frontend's backends that receive connections, which is at most {@link
      * #MAX_BACKENDS}.
@@ -174,7 +162,7 @@ record NftServiceElement(NftServiceSet set, boolean v6, Bytes key, Bytes data) {
 
     /** Returns this element without its map value, for detecting duplicate keys within a set. */
     NftServiceElement keyOnly() {
-        return new NftServiceElement(set, v6, key, Bytes.EMPTY);
+        return new NftServiceElement(set, v6, NftElement.of(element.key()));
     }
 
     private static ByteBuffer frontendKey(ServiceFrontend.MatchKey entry) {

@@ -12,32 +12,32 @@ enum NftServiceSet {
      * Maps a TCP frontend and a random backend index to a backend. Each protocol has its own map,
      * because nft rejects rules that use an existing map with protocol-independent ports.
      */
-    TO_TCP("map", backendMapType("tcp")),
-    TO_UDP("map", backendMapType("udp")),
-    TO_SCTP("map", backendMapType("sctp")),
+    TO_TCP(backendMapType("tcp")),
+    TO_UDP(backendMapType("udp")),
+    TO_SCTP(backendMapType("sctp")),
     /** The frontends that have session affinity, each with its timeout in seconds. */
-    AFFINITY("set", "typeof IP daddr . meta l4proto . th dport . numgen random mod 1"),
-    NODE_PORTS("set", "type inet_proto . inet_service"),
+    AFFINITY("typeof IP daddr . meta l4proto . th dport . numgen random mod 1"),
+    NODE_PORTS("type inet_proto . inet_service"),
     /** The NodePorts whose external traffic policy is Local. */
-    LOCAL_PORTS("set", "type inet_proto . inet_service"),
+    LOCAL_PORTS("type inet_proto . inet_service"),
     /** The flags of external addresses and of the cluster IPs that other proxies serve. */
-    FLAGS("set", "typeof IP daddr . meta l4proto . th dport . numgen random mod 1"),
+    FLAGS("typeof IP daddr . meta l4proto . th dport . numgen random mod 1"),
     /** The ranges of the clients that may connect to a restricted load balancer address. */
-    SOURCES("set", "type ADDRESS . inet_proto . inet_service . ADDRESS; flags interval"),
+    SOURCES("type ADDRESS . inet_proto . inet_service . ADDRESS; flags interval"),
     /**
      * The combinations of a frontend and a local backend pod, used to detect a pod that connects to
      * itself through a Service.
      */
-    HAIRPINS("set", "type ADDRESS . inet_proto . inet_service . ADDRESS . ADDRESS"),
+    HAIRPINS("type ADDRESS . inet_proto . inet_service . ADDRESS . ADDRESS"),
     /**
      * Maps a client and a Service frontend to the selected backend address, for session affinity.
-     * The kernel fills this map, {@link #CLIENT_PORTS} and {@link #CLIENT_FRONTS} as it processes
-     * packets. Keys are limited to 16 bytes, so IPv6 addresses are hashed.
+     * The kernel fills this map, {@link #CLIENT_PORTS} and {@link #CLIENT_FRONTENDS} as it
+     * processes packets. Keys are limited to 16 bytes, so IPv6 addresses are hashed.
      */
-    CLIENTS("map", affinityMapType("IP daddr")),
-    CLIENT_PORTS("map", affinityMapType("th dport")),
+    CLIENTS(affinityMapType("IP daddr")),
+    CLIENT_PORTS(affinityMapType("th dport")),
     /** Maps a session affinity key to the frontend address that the client connected to. */
-    CLIENT_FRONTS("map", affinityMapType("IP daddr"));
+    CLIENT_FRONTENDS(affinityMapType("IP daddr"));
 
     /**
      * The sets and maps whose elements Selvedge writes from the desired Service state. The kernel
@@ -55,11 +55,9 @@ enum NftServiceSet {
                     SOURCES,
                     HAIRPINS);
 
-    private final String kind;
     private final String type;
 
-    NftServiceSet(String kind, String type) {
-        this.kind = kind;
+    NftServiceSet(String type) {
         this.type = type;
     }
 
@@ -87,12 +85,8 @@ enum NftServiceSet {
     }
 
     String declaration(boolean v6) {
-        return "%s %s { %s; }"
-                .formatted(
-                        kind,
-                        nftName(v6),
-                        type.replace("SHORT", v6 ? "numgen random mod 1" : "ip daddr")
-                                .replace("IP", v6 ? "ip6" : "ip")
-                                .replace("ADDRESS", v6 ? "ipv6_addr" : "ipv4_addr"));
+        return type.replace("SHORT", v6 ? "numgen random mod 1" : "ip daddr")
+                .replace("IP", v6 ? "ip6" : "ip")
+                .replace("ADDRESS", v6 ? "ipv6_addr" : "ipv4_addr");
     }
 }

@@ -5,23 +5,21 @@ package io.selvedge.driver.nft.service;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ServiceTable;
 import io.selvedge.driver.netlink.Netlink;
+import io.selvedge.driver.nft.NftTableName;
+import io.selvedge.driver.nft.NftTransaction;
+import io.selvedge.driver.nft.Nftables;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.service.ServiceFrontend;
 import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,18 +30,10 @@ import org.jspecify.annotations.Nullable;
  * is used for the first time.
  */
 public final class NftServiceTable implements ServiceTable {
-    public static final String NAME = "selvedge-services";
-    public static final String TABLE = "inet " + NAME;
-
     private static final int MAX_AFFINITY_PASSES = 10;
 
-    private static final Pattern OBJECT_HEADER =
-            Pattern.compile("(?m)^\\t(?:chain|set|map|counter|quota|flowtable) (\\S+) \\{");
-
     private final CommandRunner commands;
-    private final Netlink netlink;
-    private final NftSetNetlinkClient sets;
-    private final ServiceFingerprint fingerprint;
+    private final Nftables nftables;
 
     /**
      * The number of Service frontends that have each backend count. Similarly, {@link #affinities}
@@ -59,50 +49,38 @@ public final class NftServiceTable implements ServiceTable {
      */
     private @Nullable ServiceRules rules;
 
-    /** The nftables generation number that is expected if no other program has made a change. */
-    private int generation;
-
-    /**
-     * Creates a Service table for the network namespace of the calling thread. The commands must
-     * run in the same namespace.
-     */
-    public NftServiceTable(CommandRunner commands, Path stateDir) throws IOException {
+    public NftServiceTable(CommandRunner commands) throws IOException {
         this.commands = commands;
-        this.netlink = new Netlink(0);
-        this.sets = new NftSetNetlinkClient(netlink);
-        this.fingerprint = new ServiceFingerprint(stateDir);
+        this.nftables = new Nftables(commands);
     }
 
     /**
      * Returns the netlink port ID that the kernel reports as the sender of this object's changes.
      */
     public int port() {
-        return netlink.port();
+        return nftables.netlink().port();
     }
 
     @Override
     public int sync(ServiceRulesNodeConfig baseConfig, Frontends all) throws IOException {
         rules = null;
-        generation = netlink.generation();
-        var listing = listing();
-        var installed = listing == null ? null : fingerprint.installedRules(baseConfig, listing);
-        if (installed == null && (listing == null || !hasOnlyManagedObjects(listing, baseConfig))) {
-            nft("table %s\ndelete table %1$s\n".formatted(TABLE) + ServiceRules.sets());
-            listing = null;
-        } else if (installed == null && listing != null) {
-            repair(listing);
-        }
+        nftables.startTracking();
+        var table = nftables.read(NftTableName.SERVICES);
+        var installed = ServiceRules.read(nftables, baseConfig);
         var difference = new ElementDiff(baseConfig);
         all.forEach(difference::addDesired);
         var needed = needed(baseConfig);
-        boolean rulesCurrent = installed != null && installed.covers(needed);
+        boolean rulesCurrent =
+                table != null && installed.covers(needed) && table.matches(installed.table());
         // For a new table, write the rules after the elements, so that no connection is rejected
         // while the table is incomplete.
-        if (!rulesCurrent && listing != null) {
-            write(installed == null ? needed : union(installed, needed));
+        if (table == null) {
+            nftables.install(ServiceRules.sets().build());
+        } else if (!rulesCurrent) {
+            write(union(installed, needed));
         }
         int operations = difference.apply();
-        if (listing == null) {
+        if (table == null) {
             write(needed);
         }
         operations += (rulesCurrent ? 0 : 1) + removeStale(difference.stale);
@@ -154,32 +132,31 @@ public final class NftServiceTable implements ServiceTable {
     public int remove() throws IOException {
         var installed = rules;
         rules = null;
-        generation = netlink.generation();
-        if (listing() == null) {
+        nftables.startTracking();
+        if (!nftables.delete(NftTableName.SERVICES)) {
             return 0;
         }
-        nft("delete table " + TABLE);
         return 1
                 + (installed == null
                         ? 0
                         : new StaleFlowFinder(installed.baseConfig())
                                 .includeUnknown()
-                                .deleteUdpFlows(netlink, commands));
+                                .deleteUdpFlows(nftables.netlink(), commands));
     }
 
     @Override
     public boolean isUntouched() throws IOException {
-        return netlink.generation() == generation;
+        return nftables.isUntouched();
     }
 
     @Override
     public @Nullable Problem conflictingProxy() throws IOException {
-        return KubeProxyDetector.find(netlink, commands);
+        return KubeProxyDetector.find(nftables.netlink(), commands);
     }
 
     @Override
     public void close() {
-        netlink.close();
+        nftables.close();
     }
 
     /**
@@ -198,8 +175,8 @@ public final class NftServiceTable implements ServiceTable {
             counts.clear();
             affinities.clear();
             for (var set : NftServiceSet.PLANNED) {
-                sets.read(set, false, surplus::add);
-                sets.read(set, true, surplus::add);
+                NftServiceElement.read(nftables, set, false).forEach(surplus::add);
+                NftServiceElement.read(nftables, set, true).forEach(surplus::add);
             }
         }
 
@@ -237,7 +214,7 @@ public final class NftServiceTable implements ServiceTable {
 
     private int removeStale(StaleFlowFinder stale) throws IOException {
         // A remaining affinity entry would send a deleted UDP flow to the same backend again.
-        return removeStaleClients(stale) + stale.deleteUdpFlows(netlink, commands);
+        return removeStaleClients(stale) + stale.deleteUdpFlows(nftables.netlink(), commands);
     }
 
     /**
@@ -247,13 +224,17 @@ public final class NftServiceTable implements ServiceTable {
     private int removeStaleClients(StaleFlowFinder stale) throws IOException {
         int removed = 0;
         for (int pass = 1; pass <= MAX_AFFINITY_PASSES; pass++) {
-            var clients = stale.clients(sets);
+            var clients = stale.clients(nftables);
             if (clients.isEmpty()) {
                 break;
             }
             try {
-                sets.removeIfPresent(clients);
-                generation++;
+                var transaction = new NftTransaction();
+                NftServiceElement.bySet(clients)
+                        .forEach((set, all) ->
+                                transaction.deleteElementsIfPresent(
+                                        NftTableName.SERVICES, set, all));
+                nftables.commit(transaction);
                 removed += clients.size();
             } catch (Netlink.RejectedException rejected) {
                 if (pass == MAX_AFFINITY_PASSES) {
@@ -266,11 +247,12 @@ public final class NftServiceTable implements ServiceTable {
 
     private int transact(Collection<NftServiceElement> remove, Collection<NftServiceElement> add)
             throws IOException {
-        if (!remove.isEmpty() || !add.isEmpty()) {
-            sets.write(remove, add);
-            generation++;
-        }
-        return remove.size() + add.size();
+        var transaction = new NftTransaction();
+        NftServiceElement.bySet(remove)
+                .forEach((set, all) -> transaction.deleteElements(NftTableName.SERVICES, set, all));
+        NftServiceElement.bySet(add)
+                .forEach((set, all) -> transaction.addElements(NftTableName.SERVICES, set, all));
+        return nftables.commit(transaction);
     }
 
     private void count(ServiceFrontend frontend, int delta) {
@@ -299,64 +281,10 @@ public final class NftServiceTable implements ServiceTable {
         return new ServiceRules(needed.baseConfig(), counts, affinities);
     }
 
-    /**
-     * Returns whether the table contains only chains and sets that Selvedge defines, so that
-     * rewriting the rules leaves nothing foreign behind.
-     */
-    private static boolean hasOnlyManagedObjects(
-            String listing, ServiceRulesNodeConfig baseConfig) {
-        var names =
-                new HashSet<>(
-                        new ServiceRules(baseConfig, new TreeSet<>(), new TreeSet<>())
-                                .chains()
-                                .keySet());
-        Stream.of(NftServiceSet.values())
-                .forEach(set -> names.addAll(List.of(set.nftName(false), set.nftName(true))));
-        return OBJECT_HEADER
-                .matcher(listing)
-                .results()
-                .allMatch(each -> names.contains(each.group(1)));
-    }
-
-    /** Recreates any sets that are missing from the table. */
-    private void repair(String listing) throws IOException {
-        if (Stream.of(NftServiceSet.values())
-                .anyMatch(set ->
-                        !listing.contains(" " + set.nftName(false) + " {")
-                                || !listing.contains(" " + set.nftName(true) + " {"))) {
-            nft(ServiceRules.sets());
-        }
-    }
-
-    /**
-     * Writes the rules. If an existing set or chain has an incompatible type, the table is deleted
-     * so that the next attempt starts from scratch.
-     */
     private void write(ServiceRules desired) throws IOException {
-        try {
-            nft(desired.script());
-        } catch (IOException rejected) {
-            if (String.valueOf(rejected.getMessage())
-                    .matches("(?s).*(File exists|not supported|mismatch).*")) {
-                nft("delete table " + TABLE);
-            }
-            throw rejected;
+        if (!nftables.install(desired.table())) {
+            throw new IOException(
+                    "the nftables table for Services had an incompatible object and was recreated; its elements must be written again");
         }
-        fingerprint.write(desired, Objects.requireNonNullElse(listing(), ""));
-    }
-
-    private void nft(String script) throws IOException {
-        commands.run(script, "nft", "-f", "-");
-        generation++;
-    }
-
-    /** Lists the table without its elements, or returns null if the table does not exist. */
-    private @Nullable String listing() throws IOException {
-        var command = List.of("nft", "--terse", "--stateless", "list", "table", "inet", NAME);
-        var output = commands.attempt(Map.of(), "", command);
-        if (output.exit() != 0 && !output.stderr().contains("No such file or directory")) {
-            throw commands.failed(command, output);
-        }
-        return output.exit() == 0 ? output.stdout() : null;
     }
 }

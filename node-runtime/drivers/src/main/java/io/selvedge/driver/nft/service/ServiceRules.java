@@ -2,25 +2,30 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft.service;
 
-import io.selvedge.driver.nft.NftScript;
+import io.selvedge.driver.nft.NftTable;
+import io.selvedge.driver.nft.NftTableName;
+import io.selvedge.driver.nft.Nftables;
 import io.selvedge.driver.nft.service.NftServiceElement.Flag;
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.service.ServiceRulesNodeConfig;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.SequencedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.IntFunction;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Renders the chains of the Service table as nft(8) text.
+ * Generates the chains of the Service table.
  *
  * <p>There are no per-Service chains and no verdict maps, so the kernel does not revalidate the
  * rules when elements change. No packet marks are set, so the marks of other programs are
@@ -34,6 +39,7 @@ record ServiceRules(
         ServiceRulesNodeConfig baseConfig,
         SortedSet<Integer> counts,
         SortedSet<Integer> affinities) {
+    private static final Pattern PLACEHOLDER = Pattern.compile("SHORT\\((.*?)\\)|[A-Z][A-Z_]+");
     private static final String TRANSPORTS = "meta l4proto { tcp, udp, sctp }";
     private static final String PORT = "meta l4proto . th dport";
     private static final String ORIGINAL_PORT = "meta l4proto . ct original proto-dst";
@@ -44,6 +50,13 @@ record ServiceRules(
      * advance avoids a rule update for most Service changes.
      */
     private static final int PREALLOCATED_COUNTS = 6;
+
+    /**
+     * The sets that record the counts and timeouts for the next process. No rule refers to them.
+     */
+    private static final String COUNTS_SET = "backend_counts";
+
+    private static final String AFFINITIES_SET = "affinity_timeouts";
 
     ServiceRules {
         counts =
@@ -61,44 +74,45 @@ record ServiceRules(
     }
 
     /**
-     * Returns a script that creates any missing sets and preserves the elements of existing sets.
+     * Returns the rules that the kernel has for this configuration, unless another program has
+     * changed them.
      */
-    static String sets() {
-        var text = new StringBuilder("table " + NftServiceTable.TABLE + " {\n");
+    static ServiceRules read(Nftables nftables, ServiceRulesNodeConfig baseConfig)
+            throws IOException {
+        return new ServiceRules(
+                baseConfig, numbers(nftables, COUNTS_SET), numbers(nftables, AFFINITIES_SET));
+    }
+
+    private static SortedSet<Integer> numbers(Nftables nftables, String set) throws IOException {
+        return nftables.elements(NftTableName.SERVICES, set).stream()
+                .map(each ->
+                        ByteBuffer.wrap(each.key().toArray())
+                                .order(ByteOrder.nativeOrder())
+                                .getInt())
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Returns the table without chains. */
+    static NftTable.Builder sets() {
+        var table = NftTable.builder(NftTableName.SERVICES);
         for (var set : NftServiceSet.values()) {
-            text.append(set.declaration(false))
-                    .append('\n')
-                    .append(set.declaration(true))
-                    .append('\n');
+            table.set(set.nftName(false), set.declaration(false))
+                    .set(set.nftName(true), set.declaration(true));
         }
-        return text + "}\n";
+        return table;
     }
 
-    /**
-     * Returns a script that creates any missing sets and replaces all rules in the table with these
-     * rules.
-     */
-    String script() {
-        var text =
-                new StringBuilder(
-                        sets()
-                                + "flush table "
-                                + NftServiceTable.TABLE
-                                + "\ntable "
-                                + NftServiceTable.TABLE
-                                + " {\n");
-        chains().forEach((name, lines) ->
-                text.append("chain %s {\n%s\n}\n".formatted(name, String.join("\n", lines))));
-        return text + "}\n";
-    }
-
-    SequencedMap<String, List<String>> chains() {
-        var chains = new LinkedHashMap<String, List<String>>();
-        addDnatChains(chains);
-        addExternalChains(chains);
-        addSnatChains(chains);
-        addRejectChains(chains);
-        return chains;
+    NftTable table() {
+        var table =
+                sets().set(COUNTS_SET, "typeof meta mark")
+                        .elements(COUNTS_SET, counts)
+                        .set(AFFINITIES_SET, "typeof meta mark")
+                        .elements(AFFINITIES_SET, affinities);
+        addDnatChains(table);
+        addExternalChains(table);
+        addSnatChains(table);
+        addRejectChains(table);
+        return table.build();
     }
 
     /**
@@ -107,33 +121,39 @@ record ServiceRules(
      * Service's backend count changes while the packet is being evaluated, in which case the packet
      * can miss both the old and the new rule.
      */
-    private void addDnatChains(Map<String, List<String>> chains) {
-        addBackendChain(chains, "draw", "IP daddr", 0);
-        addBackendChain(chains, "draw_any", "IP daddr & NONE", 0);
-        addBackendChain(chains, "draw_own", "IP daddr | HIGHEST", 0);
+    private void addDnatChains(NftTable.Builder table) {
+        addBackendChain(table, "select_backend", "IP daddr", 0);
+        addBackendChain(table, "select_node_port_backend", "IP daddr & NONE", 0);
+        addBackendChain(table, "select_local_backend", "IP daddr | HIGHEST", 0);
         var client = "SHORT(IP saddr) . SHORT(IP daddr) . " + PORT;
-        chains.put(
-                "again",
+        table.chain(
+                "apply_affinity",
                 affinityRules(
                         "IP daddr",
                         PORT,
                         _ ->
                                 "dnat IP to %s map @clientsN : %1$s map @client_portsN"
                                         .formatted(client)));
-        chains.put("cluster_ip", List.of("jump again", "jump draw", "goto draw"));
-        chains.put("own_port", List.of("jump draw_own", "goto draw_own"));
-        chains.put(
+        table.chain(
+                "cluster_ip",
+                List.of("jump apply_affinity", "jump select_backend", "goto select_backend"));
+        table.chain(
+                "local_node_port",
+                List.of("jump select_local_backend", "goto select_local_backend"));
+        table.chain(
                 "node_port",
                 lines(
-                        List.of("jump again", "iifname " + tunnels() + " goto own_port"),
+                        List.of(
+                                "jump apply_affinity",
+                                "iifname " + tunnels() + " goto local_node_port"),
                         perFamily(
                                 "iifname != "
                                         + bridge()
                                         + " fib saddr type != local FAMILY "
                                         + PORT
-                                        + " @local_portsN goto own_port"),
-                        List.of("jump draw_any", "goto draw_any")));
-        chains.put(
+                                        + " @local_portsN goto local_node_port"),
+                        List.of("jump select_node_port_backend", "goto select_node_port_backend")));
+        table.chain(
                 "services",
                 lines(
                         perFamily("IP daddr RANGES goto cluster_ip"),
@@ -143,12 +163,12 @@ record ServiceRules(
                                 "ip6 daddr ::1 return",
                                 "fib daddr type != local return"),
                         fromOtherClusters(flagged(Flag.RESTRICTED) + " return"),
-                        List.of("iifname " + tunnels() + " jump draw"),
+                        List.of("iifname " + tunnels() + " jump select_backend"),
                         fromOtherClusters("FAMILY return"),
                         perFamily("FAMILY " + PORT + " @node_portsN goto node_port")));
         // Run before kube-proxy's chains.
-        chains.put("prerouting", List.of(hook("nat", "prerouting", -110), "jump services"));
-        chains.put("output", List.of(hook("nat", "output", -110), "jump services"));
+        table.baseChain("prerouting", "nat hook prerouting priority -110", "jump services");
+        table.baseChain("output", "nat hook output priority -110", "jump services");
     }
 
     /**
@@ -171,10 +191,11 @@ record ServiceRules(
      * Adds the chains that translate and reject connections to external IPs and load balancer
      * addresses.
      */
-    private void addExternalChains(Map<String, List<String>> chains) {
+    private void addExternalChains(NftTable.Builder table) {
         var fromOutside = "iifname != " + bridge() + " fib saddr type != local ";
-        addBackendChain(chains, "draw_external", "IP daddr", NftServiceElement.EXTERNAL_INDEXES);
-        chains.put(
+        addBackendChain(
+                table, "select_external_backend", "IP daddr", NftServiceElement.EXTERNAL_INDEXES);
+        table.chain(
                 "check_source",
                 lines(
                         // The host uses an address that is assigned to it as the source address.
@@ -184,28 +205,31 @@ record ServiceRules(
                                 flagged(Flag.RESTRICTED)
                                         + " IP daddr . PROTOCOL . th dport . IP saddr"
                                         + " != @sourcesN drop")));
-        chains.put(
+        table.chain(
                 "from_outside",
                 List.of(
                         "jump check_source",
-                        "jump again",
-                        "jump draw_external",
-                        "goto draw_external"));
-        chains.put("from_node", List.of("jump check_source", "goto cluster_ip"));
-        chains.put(
+                        "jump apply_affinity",
+                        "jump select_external_backend",
+                        "goto select_external_backend"));
+        table.chain("from_node", List.of("jump check_source", "goto cluster_ip"));
+        table.chain(
                 "external",
                 lines(
                         externalExemptions(),
                         List.of(fromOutside + "goto from_outside"),
                         perFamily(flagged(Flag.FROM_NODE) + " goto from_node")));
-        chains.put(
-                "refuse_external",
+        table.chain(
+                "reject_external",
                 lines(
                         List.of("ct status dnat return"),
                         externalExemptions(),
-                        perFamily(fromOutside + flagged(Flag.EXTERNAL_REJECTED) + " goto refuse"),
+                        perFamily(
+                                fromOutside
+                                        + flagged(Flag.EXTERNAL_REJECTED)
+                                        + " goto send_reject"),
                         List.of(fromOutside + "return"),
-                        perFamily(flagged(Flag.FROM_NODE_REJECTED) + " goto refuse")));
+                        perFamily(flagged(Flag.FROM_NODE_REJECTED) + " goto send_reject")));
     }
 
     /**
@@ -236,8 +260,7 @@ record ServiceRules(
                 .formatted(TRANSPORTS, address, port, flag.number);
     }
 
-    private void addBackendChain(
-            Map<String, List<String>> chains, String name, String address, int offset) {
+    private void addBackendChain(NftTable.Builder table, String name, String address, int offset) {
         var rules = new ArrayList<String>();
         for (var protocol : List.of("tcp", "udp", "sctp")) {
             for (int count : counts) {
@@ -251,27 +274,27 @@ record ServiceRules(
                                                 offset + count * NftServiceElement.MAX_BACKENDS)));
             }
         }
-        chains.put(name, rules);
+        table.chain(name, rules);
     }
 
     /**
      * Adds the SNAT chains. SNAT is needed because replies must return through this node, and
      * tunnels accept only pod addresses.
      */
-    private void addSnatChains(Map<String, List<String>> chains) {
+    private void addSnatChains(NftTable.Builder table) {
         var client = "SHORT(IP saddr) . SHORT(ct original IP daddr) . " + ORIGINAL_PORT;
-        chains.put(
-                "remember",
+        table.chain(
+                "record_affinity",
                 affinityRules(
                         "ct original IP daddr",
                         ORIGINAL_PORT,
                         seconds ->
-                                "update @client_frontsN { %1$s : ct original IP daddr } update @client_portsN { %1$s : th dport } update @clientsN { %1$s : IP daddr } return"
+                                "update @client_frontendsN { %1$s : ct original IP daddr } update @client_portsN { %1$s : th dport } update @clientsN { %1$s : IP daddr } return"
                                         .formatted(client + " timeout " + seconds + "s")));
-        chains.put(
-                "source",
+        table.chain(
+                "source_nat",
                 lines(
-                        List.of("jump remember"),
+                        List.of("jump record_affinity"),
                         perFamily("IP saddr != PODS oifname " + tunnels() + " snat IP to GATEWAY"),
                         perFamily(
                                 "IP saddr != PODS oifname "
@@ -295,21 +318,22 @@ record ServiceRules(
                                         + " . IP saddr . IP daddr @hairpinsN masquerade")));
         var nodePortMatch =
                 "ct status dnat FAMILY " + TRANSPORTS + " " + ORIGINAL_PORT + " @node_portsN ";
-        chains.put(
+        table.baseChain(
                 "postrouting",
+                "nat hook postrouting priority 90",
                 lines(
-                        List.of(hook("nat", "postrouting", 90)),
-                        perFamily("ct status dnat ct original IP daddr RANGES goto source"),
+                        perFamily("ct status dnat ct original IP daddr RANGES goto source_nat"),
                         perFamily(
-                                "ct status dnat %s goto source"
+                                "ct status dnat %s goto source_nat"
                                         .formatted(
                                                 flagged(
                                                         "ct original IP daddr",
                                                         ORIGINAL_PORT,
                                                         Flag.EXTERNAL))),
-                        perFamily(nodePortMatch + "jump source"),
+                        perFamily(nodePortMatch + "jump source_nat"),
                         perFamily(nodePortMatch + "IP saddr PODS IP daddr PODS masquerade")));
-        chains.put("input", List.of(hook("nat", "input", 90), "ct status dnat jump remember"));
+        table.baseChain(
+                "input", "nat hook input priority 90", "ct status dnat jump record_affinity");
     }
 
     /**
@@ -339,41 +363,40 @@ record ServiceRules(
      * packet filter, which would drop the packets without a reply. SCTP reacts only to ICMP
      * protocol-unreachable (RFC 9260, appendix C).
      */
-    private void addRejectChains(Map<String, List<String>> chains) {
-        chains.put(
-                "refuse",
+    private void addRejectChains(NftTable.Builder table) {
+        table.chain(
+                "send_reject",
                 List.of(
                         "meta l4proto tcp reject with tcp reset",
                         "meta l4proto sctp reject with icmp prot-unreachable",
                         "reject with icmpx port-unreachable"));
-        chains.put(
-                "refuse_cluster_ip",
+        table.chain(
+                "reject_cluster_ip",
                 lines(
                         perFamily(flagged(Flag.OTHER_PROXY) + " return"),
                         List.of("ct direction reply return"),
                         // Drop invalid TCP segments. They are not translated, and a reset would
                         // abort their connection.
-                        List.of("meta l4proto tcp ct state invalid drop", "goto refuse")));
-        var clusterIp = "IP daddr RANGES goto refuse_cluster_ip";
+                        List.of("meta l4proto tcp ct state invalid drop", "goto send_reject")));
+        var clusterIp = "IP daddr RANGES goto reject_cluster_ip";
         var external =
-                perFamily("ct state new " + flagged(Flag.EXTERNAL) + " jump refuse_external");
+                perFamily("ct state new " + flagged(Flag.EXTERNAL) + " jump reject_external");
         // An invalid segment is not masqueraded, so it would leave the host with its pod's address.
         var invalid =
                 "meta l4proto tcp ct state invalid iifname %s oifname != %1$s oifname != %s drop"
                         .formatted(bridge(), tunnels());
-        chains.put(
-                "refuse_forward",
+        table.baseChain(
+                "reject_forward",
+                "filter hook forward priority -10",
+                lines(List.of(invalid), perFamily(clusterIp), external));
+        table.baseChain(
+                "reject_output",
+                "filter hook output priority -10",
+                lines(perFamily(clusterIp), external));
+        table.baseChain(
+                "reject_input",
+                "filter hook input priority -10",
                 lines(
-                        List.of(hook("filter", "forward", -10), invalid),
-                        perFamily(clusterIp),
-                        external));
-        chains.put(
-                "refuse_output",
-                lines(List.of(hook("filter", "output", -10)), perFamily(clusterIp), external));
-        chains.put(
-                "refuse_input",
-                lines(
-                        List.of(hook("filter", "input", -10)),
                         perFamily("iifname " + bridge() + " " + clusterIp),
                         external,
                         List.of(
@@ -381,7 +404,7 @@ record ServiceRules(
                                 "ct status dnat return",
                                 "ip daddr 127.0.0.0/8 return",
                                 "ip6 daddr ::1 return"),
-                        perFamily("FAMILY " + PORT + " @node_portsN goto refuse")));
+                        perFamily("FAMILY " + PORT + " @node_portsN goto send_reject")));
     }
 
     /**
@@ -394,50 +417,47 @@ record ServiceRules(
             boolean v6 = gateway.isV6();
             var ranges = baseConfig.ranges().stream().filter(cidr -> cidr.isV6() == v6).toList();
             if (!ranges.isEmpty()) {
+                var values =
+                        Map.of(
+                                "PROTOCOL", v6 ? "ip6 nexthdr" : "ip protocol",
+                                "FAMILY", v6 ? "meta nfproto ipv6" : "meta nfproto ipv4",
+                                "NONE", v6 ? "::" : "0.0.0.0",
+                                "HIGHEST", v6 ? "ffff:".repeat(7) + "ffff" : "255.255.255.255",
+                                "GATEWAY", gateway.toString(),
+                                "RANGES", NftTable.anonymousSet(ranges));
                 lines.add(
-                        NftScript.replaceOutsideQuotes(
-                                line,
+                        NftTable.replaceOutsideQuotes(
+                                NftTable.forFamily(line, v6),
                                 text ->
-                                        text.replaceAll("(@[a-z_]+)N", v6 ? "$16" : "$14")
-                                                .replaceAll(
-                                                        "SHORT\\((.*?)\\)",
-                                                        v6
-                                                                ? "jhash $1 mod 4294967295 seed 1"
-                                                                : "$1")
-                                                .replace("IP", v6 ? "ip6" : "ip")
-                                                .replace(
-                                                        "PROTOCOL",
-                                                        v6 ? "ip6 nexthdr" : "ip protocol")
-                                                .replace(
-                                                        "FAMILY",
-                                                        v6
-                                                                ? "meta nfproto ipv6"
-                                                                : "meta nfproto ipv4")
-                                                .replace("NONE", v6 ? "::" : "0.0.0.0")
-                                                .replace(
-                                                        "HIGHEST",
-                                                        v6
-                                                                ? "ffff:".repeat(7) + "ffff"
-                                                                : "255.255.255.255")
-                                                .replace("GATEWAY", gateway.toString())
-                                                .replace("RANGES", anonymousSet(ranges.stream()))
-                                                .replace(
-                                                        "OWN_CLUSTER",
-                                                        anonymousSet(
-                                                                baseConfig.ownCluster().stream()
-                                                                        .filter(cidr ->
-                                                                                cidr.isV6() == v6)))
-                                                .replace(
-                                                        "PODS",
-                                                        anonymousSet(
-                                                                Cidr.merged(baseConfig.pods())
-                                                                        .stream()
-                                                                        .filter(cidr ->
-                                                                                cidr.isV6()
-                                                                                        == v6)))));
+                                        PLACEHOLDER
+                                                .matcher(text)
+                                                .replaceAll(found ->
+                                                        switch (found.group()) {
+                                                            case "PODS" ->
+                                                                    prefixes(
+                                                                            Cidr.merged(
+                                                                                    baseConfig
+                                                                                            .pods()),
+                                                                            v6);
+                                                            case "OWN_CLUSTER" ->
+                                                                    prefixes(
+                                                                            baseConfig.ownCluster(),
+                                                                            v6);
+                                                            default ->
+                                                                    found.group(1) == null
+                                                                            ? values.get(
+                                                                                    found.group())
+                                                                            : v6
+                                                                                    ? "jhash $1 mod 4294967295 seed 1"
+                                                                                    : "$1";
+                                                        })));
             }
         }
         return lines;
+    }
+
+    private static String prefixes(Collection<Cidr> all, boolean v6) {
+        return anonymousSet(all.stream().filter(cidr -> cidr.isV6() == v6));
     }
 
     private String bridge() {
@@ -453,11 +473,7 @@ record ServiceRules(
     }
 
     private static String anonymousSet(Stream<?> elements) {
-        return elements.map(String::valueOf).collect(Collectors.joining(", ", "{ ", " }"));
-    }
-
-    private static String hook(String type, String hook, int priority) {
-        return "type %s hook %s priority %d; policy accept;".formatted(type, hook, priority);
+        return NftTable.anonymousSet(elements.toList());
     }
 
     @SafeVarargs

@@ -6,6 +6,8 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.netlink.Conntrack;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.driver.netlink.NetlinkMessage;
+import io.selvedge.driver.nft.NftElement;
+import io.selvedge.driver.nft.Nftables;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.FabricDns;
@@ -108,7 +110,7 @@ final class StaleFlowFinder {
      * deleted.
      */
     void addPreviousNodePort(NftServiceElement nodePort) {
-        var key = ByteBuffer.wrap(nodePort.key().toArray());
+        var key = ByteBuffer.wrap(nodePort.element().key().toArray());
         if (key.get(0) == Protocol.UDP.number()) {
             baseConfig.gateways().stream()
                     .filter(gateway -> gateway.isV6() == nodePort.v6())
@@ -125,7 +127,7 @@ final class StaleFlowFinder {
      * are deleted.
      */
     void addPreviousExternalAddress(NftServiceElement flag) {
-        var key = ByteBuffer.wrap(flag.key().toArray());
+        var key = ByteBuffer.wrap(flag.element().key().toArray());
         var bytes = new byte[flag.v6() ? 16 : 4];
         key.get(bytes);
         if (key.get(bytes.length) == Protocol.UDP.number()) {
@@ -140,27 +142,25 @@ final class StaleFlowFinder {
     }
 
     /** Returns the session affinity elements that point to removed backends. */
-    Set<NftServiceElement> clients(NftSetNetlinkClient sets) throws IOException {
+    Set<NftServiceElement> clients(Nftables nftables) throws IOException {
         var stale = new HashSet<NftServiceElement>();
         for (boolean v6 :
                 fullSync || !clients.isEmpty() ? List.of(false, true) : List.<Boolean>of()) {
-            var ports = byKey(sets, NftServiceSet.CLIENT_PORTS, v6);
-            var frontends = byKey(sets, NftServiceSet.CLIENT_FRONTS, v6);
-            sets.read(
-                    NftServiceSet.CLIENTS,
-                    v6,
-                    each -> {
-                        var port = ports.get(each.key());
-                        var frontendEntry = frontends.get(each.key());
+            var ports = byKey(nftables, NftServiceSet.CLIENT_PORTS, v6);
+            var frontends = byKey(nftables, NftServiceSet.CLIENT_FRONTENDS, v6);
+            byKey(nftables, NftServiceSet.CLIENTS, v6)
+                    .forEach((key, client) -> {
+                        var port = ports.get(key);
+                        var frontend = frontends.get(key);
                         if (port != null
-                                && frontendEntry != null
+                                && frontend != null
                                 && isStale(
-                                        frontendEntry,
+                                        frontend.element(),
                                         new Backend(
-                                                new IpAddress(each.data()),
-                                                ByteBuffer.wrap(port.data().toArray())
+                                                new IpAddress(client.element().value()),
+                                                ByteBuffer.wrap(port.element().value().toArray())
                                                         .getChar()))) {
-                            stale.addAll(List.of(each, port, frontendEntry));
+                            stale.addAll(List.of(client, port, frontend));
                         }
                     });
         }
@@ -168,18 +168,19 @@ final class StaleFlowFinder {
     }
 
     private static Map<Bytes, NftServiceElement> byKey(
-            NftSetNetlinkClient sets, NftServiceSet set, boolean v6) throws IOException {
+            Nftables nftables, NftServiceSet set, boolean v6) throws IOException {
         var all = new HashMap<Bytes, NftServiceElement>();
-        sets.read(set, v6, each -> all.put(each.key(), each));
+        NftServiceElement.read(nftables, set, v6)
+                .forEach(each -> all.put(each.element().key(), each));
         return all;
     }
 
-    private boolean isStale(NftServiceElement frontendEntry, Backend backend) {
+    private boolean isStale(NftElement frontendEntry, Backend backend) {
         var key = ByteBuffer.wrap(frontendEntry.key().toArray());
         var validBackends =
                 clients.get(
                         entry(
-                                new IpAddress(frontendEntry.data()),
+                                new IpAddress(frontendEntry.value()),
                                 Byte.toUnsignedInt(key.get(8)),
                                 key.getChar(12)));
         return validBackends == null ? fullSync : !validBackends.contains(backend);

@@ -18,6 +18,7 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.PolicyTable.DropReason;
 import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.driver.memory.MemoryPolicyTable;
+import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.service.DnsFallbackTable;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Bytes;
@@ -442,6 +443,26 @@ class PolicyTableNetnsIT {
     }
 
     @Test
+    void packetsSkipThePolicyChainsWhileNoPodIsIsolated() throws IOException {
+        var server = pod(2, false);
+        var isolation = isolate(server, Hook.INGRESS);
+        sync(openPorts(2, 3));
+        var withoutIsolation = node.exec("nft -s list table inet selvedge-policy");
+        assertThat(withoutIsolation)
+                .containsOnlyOnce("hook forward")
+                .doesNotContainPattern("jump \\w+_rules");
+
+        table.change(new PolicyChange(List.of(), isolation));
+        assertThat(connects(remote(false), server)).isFalse();
+
+        table.change(new PolicyChange(isolation, List.of()));
+        assertThat(connects(remote(false), server)).isTrue();
+        assertThat(connects(pod(4, false), remote(false))).as("a closed port").isFalse();
+        assertThat(node.exec("nft -s list table inet selvedge-policy")).isEqualTo(withoutIsolation);
+        assertThat(table.sync("cni0", CIDRS, openPorts(2, 3))).isZero();
+    }
+
+    @Test
     void otherBridgesAreNotFiltered() throws IOException {
         node.exec(
                 "ip -batch -",
@@ -483,6 +504,8 @@ class PolicyTableNetnsIT {
                         "flush set inet selvedge-policy cidrs4_c",
                         "insert rule inet selvedge-policy ingress_rules accept",
                         "add table inet selvedge-policy { flags dormant; }",
+                        "add chain inet selvedge-policy ingress { policy drop; }",
+                        "flush chain inet selvedge-policy ingress; delete chain inet selvedge-policy ingress",
                         "add chain inet selvedge-policy x { type filter hook forward priority 0; policy drop; }")) {
             node.exec("nft -f -", script + "\n");
             assertThat(table.isUntouched()).isFalse();
@@ -500,7 +523,7 @@ class PolicyTableNetnsIT {
         try (var monitor = node.inside(() -> new KernelMonitor(Set.of()))) {
             var otherTable = new Semaphore(0);
             monitor.onTableChange("other", sender -> otherTable.release(sender == 0 ? 0 : 1));
-            monitor.onTableChange(NftPolicyTable.NAME, table.monitor(touched::release));
+            monitor.onTableChange(NftTableName.POLICY.shortName(), table.monitor(touched::release));
             sync(openPorts(2));
             for (int i = 0; !otherTable.tryAcquire(200, TimeUnit.MILLISECONDS); i++) {
                 assertThat(i).as("attempts until the monitor has caught up").isLessThan(100);

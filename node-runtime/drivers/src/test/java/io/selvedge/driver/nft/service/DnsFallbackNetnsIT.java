@@ -5,6 +5,7 @@ package io.selvedge.driver.nft.service;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
@@ -173,7 +174,7 @@ class DnsFallbackNetnsIT {
     void redirectsWhileServerIsHung() throws Exception {
         assertThat(responders()).containsExactly("local");
 
-        node.exec("nft flush set " + DnsFallbackTable.TABLE + " alive");
+        node.exec("nft flush set " + NftTableName.DNS_FALLBACK.fullName() + " alive");
         assertThat(responders()).containsExactly("connector");
 
         signal(DnsFallbackTable::sendHeartbeat);
@@ -199,7 +200,7 @@ class DnsFallbackNetnsIT {
         serve(node, DNS, 53, "older release", local);
 
         assertThat(query(reused.getFirst())).isEqualTo("older release");
-        assertThat(node.exec("nft list set " + DnsFallbackTable.TABLE + " watched"))
+        assertThat(node.exec("nft list set " + NftTableName.DNS_FALLBACK.fullName() + " watched"))
                 .doesNotContain("elements");
     }
 
@@ -233,14 +234,15 @@ class DnsFallbackNetnsIT {
         signal(DnsFallbackTable::sendHeartbeat);
         assertThat(table.apply(REDIRECT)).isFalse();
 
-        node.exec("nft flush chain " + DnsFallbackTable.TABLE + " to_server");
+        node.exec("nft flush chain " + NftTableName.DNS_FALLBACK.fullName() + " to_server");
         assertThat(table.apply(REDIRECT)).isTrue();
 
         node.exec("nft -f -", "flush ruleset\n" + node.exec("nft list ruleset"));
         close(local);
         assertThat(responders()).containsExactly("connector");
         table.remove();
-        assertThat(node.exec("nft list tables")).doesNotContain(DnsFallbackTable.NAME);
+        assertThat(node.exec("nft list tables"))
+                .doesNotContain(NftTableName.DNS_FALLBACK.shortName());
     }
 
     /** Returns a table whose flags do not expire during a test. */

@@ -20,6 +20,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.driver.ServiceTable;
 import io.selvedge.driver.ServiceTableContract;
+import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.NodeAddressNatRules;
 import io.selvedge.driver.nft.policy.NftPolicyTable;
 import io.selvedge.driver.testing.EchoServer;
@@ -90,14 +91,14 @@ class ServiceTableNetnsIT extends ServiceTableContract {
 
     @BeforeEach
     void setUp() throws IOException {
-        host.build(state);
+        host.build();
         table = open();
     }
 
     private NftServiceTable open() {
         return host.node.inside(() -> {
             try {
-                return new NftServiceTable(host.node.commands(), state);
+                return new NftServiceTable(host.node.commands());
             } catch (IOException refused) {
                 throw new UncheckedIOException(refused);
             }
@@ -117,7 +118,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
 
     @Override
     protected void tamper() {
-        host.node.exec("nft flush map " + NftServiceTable.TABLE + " to_tcp4");
+        host.node.exec("nft flush map " + NftTableName.SERVICES.fullName() + " to_tcp4");
     }
 
     @Test
@@ -423,7 +424,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                         new CloudPlan(List.of(), List.of(), new TreeMap<>(), hosts));
         host.node.exec(
                 "nft -f -",
-                NodeAddressNatRules.of(plan).firstEntry().getValue().resource().script());
+                NodeAddressNatRules.of(plan).firstEntry().getValue().resource().table().script());
         host.peer.exec("ip route add 192.0.2.0/24 via 10.244.1.1 dev ipsec0 onlink");
 
         assertThat(calls(host.peer, GATEWAY, port, 30))
@@ -643,7 +644,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                 .startsWith(remaining.getFirst());
         var listAffinityMap =
                 "nft list map "
-                        + NftServiceTable.TABLE
+                        + NftTableName.SERVICES.fullName()
                         + " "
                         + NftServiceSet.CLIENTS.nftName(address.contains(":"));
         assertThat(host.node.exec(listAffinityMap)).contains("expires");
@@ -666,16 +667,16 @@ class ServiceTableNetnsIT extends ServiceTableContract {
         clients.add("10.8.0.1 . %s . tcp . 80 timeout 600s : VALUE".formatted(VIP));
         var add =
                 "add element %s MAP { %s }\n"
-                        .formatted(NftServiceTable.TABLE, String.join(", ", clients));
+                        .formatted(NftTableName.SERVICES.fullName(), String.join(", ", clients));
         host.node.exec(
                 "nft -f -",
                 add.replace("MAP", "clients4").replace("VALUE", "10.244.2.10")
                         + add.replace("MAP", "client_ports4").replace("VALUE", "8080")
-                        + add.replace("MAP", "client_fronts4").replace("VALUE", VIP));
+                        + add.replace("MAP", "client_frontends4").replace("VALUE", VIP));
 
         table.change(List.of(both), List.of(one));
 
-        assertThat(host.node.exec("nft list map " + NftServiceTable.TABLE + " clients4"))
+        assertThat(host.node.exec("nft list map " + NftTableName.SERVICES.fullName() + " clients4"))
                 .doesNotContain("10.244.2.10");
     }
 
@@ -756,7 +757,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
             table.change(List.of(current), List.of(next));
             current = next;
             if (changes % 500 == 0) {
-                Files.delete(state.resolve("services.seal"));
+                host.node.exec("nft add rule inet selvedge-services reject_output counter");
                 table.close();
                 table = open();
                 assertThat(syncAll(current))
@@ -777,20 +778,31 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                 "add table %s { flags dormant; }",
                 "insert rule %s services drop",
                 "add chain %s wall { type filter hook forward priority 0; policy drop; }",
-                "add chain %s refuse_forward { policy drop; }",
+                "add chain %s reject_forward { policy drop; }",
                 "add element %s to_tcp4 { 10.96.0.5 . 80 . 10000 : 10.244.3.10 . 1 }",
                 "flush table %s; delete set %1$s hairpins6"
             })
     void revertsExternalChangesToTable(String command) throws IOException {
         var service = tcp(VIP, "10.244.2.10", "10.244.2.11");
         syncAll(service);
-        host.node.exec("nft -f -", command.formatted(NftServiceTable.TABLE) + "\n");
+        host.node.exec("nft -f -", command.formatted(NftTableName.SERVICES.fullName()) + "\n");
         assertThat(syncAll(service)).isPositive();
         assertThat(calls(host.pod, VIP, 80, 30))
                 .containsOnlyKeys("10.244.2.10 sees 10.244.1.10", "10.244.2.11 sees 10.244.1.10");
         table.close();
         table = open();
         assertThat(syncAll(service)).as("changes that a restarted process makes").isZero();
+    }
+
+    @Test
+    void restartKeepsRulesThatAreNoLongerNeeded() throws IOException {
+        var sticky = frontend(CLUSTER_IP, VIP, TCP, 80, 600, "10.244.2.10");
+        var plain = tcp(VIP, "10.244.2.10");
+        syncAll(sticky);
+        table.change(List.of(sticky), List.of(plain));
+        table.close();
+        table = open();
+        assertThat(syncAll(plain)).isZero();
     }
 
     @Test
@@ -802,8 +814,9 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                 tcp("fd96::5", "fd44:0:0:1::10"),
                 restricted(BALANCER, "10.244.1.10", "192.0.2.0/24"));
         calls(host.pod, VIP, 80, 1);
-        var saved = host.node.exec("nft list table " + NftServiceTable.TABLE);
-        host.node.exec("nft -f -", "delete table " + NftServiceTable.TABLE + "\n" + saved);
+        var saved = host.node.exec("nft list table " + NftTableName.SERVICES.fullName());
+        host.node.exec(
+                "nft -f -", "delete table " + NftTableName.SERVICES.fullName() + "\n" + saved);
         assertThat(calls(host.pod, VIP, 80, 20)).hasSize(1).doesNotContainKeys(REFUSED, TIMED_OUT);
     }
 

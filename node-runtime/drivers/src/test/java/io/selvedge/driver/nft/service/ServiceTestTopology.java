@@ -11,7 +11,6 @@ import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -32,7 +31,7 @@ final class ServiceTestTopology implements AutoCloseable {
 
     private final List<EchoServer> servers = new ArrayList<>();
 
-    void build(Path state) throws IOException {
+    void build() throws IOException {
         all().forEach(each ->
                 each.exec(
                         "sysctl -q -w net.ipv6.conf.default.accept_dad=0 net.ipv4.icmp_ratemask=0 net.ipv6.icmp.ratelimit=0"));
@@ -99,10 +98,10 @@ final class ServiceTestTopology implements AutoCloseable {
         startEchoServers(peer, "10.244.2.10", "10.244.2.11", "10.244.3.10", "fd44:0:0:2::10");
         startEchoServers(lan, "192.0.2.2");
         startEchoServers(node, "192.0.2.1");
-        installFilter(state);
+        installFilter();
     }
 
-    private void installFilter(Path state) throws IOException {
+    private void installFilter() throws IOException {
         var all = new ArrayList<FilterResource>();
         all.add(
                 new FilterResource.FixedRules(
@@ -132,7 +131,7 @@ final class ServiceTestTopology implements AutoCloseable {
                             new FilterResource.AllowedPair(own, cidrs.get(4)),
                             new FilterResource.AllowedPair(cidrs.get(4), own)));
         }
-        new NftDriver(node.commands(), state)
+        new NftDriver(node.commands())
                 .apply(
                         new HostResourceDiff<>(
                                 List.of(),
