@@ -61,25 +61,12 @@
               <outputDirectory>${project.build.directory}/staged</outputDirectory>
             </configuration>
           </execution>
-          <execution>
-            <!-- OwnJars removes unused code from these jars, so it must start from the originals in every build. -->
-            <id>stage-own</id>
-            <phase>package</phase>
-            <goals><goal>copy-dependencies</goal></goals>
-            <configuration>
-              <includeScope>runtime</includeScope>
-              <includeGroupIds>${project.groupId}</includeGroupIds>
-              <outputDirectory>${project.build.directory}/staged</outputDirectory>
-              <overWriteReleases>true</overWriteReleases>
-              <overWriteSnapshots>true</overWriteSnapshots>
-            </configuration>
-          </execution>
         </executions>
       </plugin>
       <plugin>
         <artifactId>maven-antrun-plugin</artifactId>
         <dependencies>
-          <dependency><groupId>org.ow2.asm</groupId><artifactId>asm-commons</artifactId><version>${asm.version}</version></dependency>
+          <dependency><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId><version>${asm.version}</version></dependency>
         </dependencies>
         <executions>
           <execution>
@@ -101,21 +88,6 @@
                   <arg value="${project.basedir}/src/build/LeanLibraries.java"/>
                 </exec>
                 <copy file="${project.build.directory}/${project.build.finalName}.jar" todir="${project.build.directory}/staged" overwrite="true"/>
-                <path id="own"><fileset dir="${project.build.directory}/staged" includes="*-${project.version}.jar"/></path>
-                <exec executable="${java.home}/bin/java" failonerror="true">
-                  <arg value="-Duser.timezone=UTC"/>
-                  <arg value="-XX:TieredStopAtLevel=1"/>
-                  <arg value="-cp"/>
-                  <arg pathref="maven.plugin.classpath"/>
-                  <arg value="${project.basedir}/src/build/OwnJars.java"/>
-                  <arg pathref="own"/>
-                </exec>
-                <!-- Class archives halve the CLI's startup time, but cannot contain Java 5 classes. -->
-                <exec executable="${java.home}/bin/java" failonerror="true">
-                  <arg value="-Duser.timezone=UTC"/>
-                  <arg value="${project.basedir}/src/build/FramedJar.java"/>
-                  <arg value="${project.build.directory}/staged/picocli-${picocli.version}.jar"/>
-                </exec>
               </target>
             </configuration>
           </execution>
