@@ -177,8 +177,8 @@ class AuditIT {
         removeEdge4FromLine1();
         assertThat(Await.until(TIMEOUT, () -> !desiredIntentId().equals(previous))).isTrue();
         var converged = Map.of("nodes", 5, "outdated", Map.of());
-        assertThat(Await.until(LONG_TIMEOUT, () -> converged.equals(body("convergence"))))
-                .as("%s", body("convergence"))
+        assertThat(Await.until(LONG_TIMEOUT, () -> converged.equals(body("GET /v1/convergence"))))
+                .as("%s", body("GET /v1/convergence"))
                 .isTrue();
     }
 
@@ -272,7 +272,7 @@ class AuditIT {
                         Await.until(
                                 TIMEOUT,
                                 () ->
-                                        String.valueOf(body("checks").get("problems"))
+                                        String.valueOf(body("GET /v1/checks").get("problems"))
                                                 .contains("wrong.yaml")))
                 .isTrue();
 
@@ -296,8 +296,8 @@ class AuditIT {
         assertThat(
                         Await.until(
                                 LONG_TIMEOUT,
-                                () -> Objects.equals(body("convergence").get("nodes"), 4)))
-                .as("the revoked node is no longer counted: %s", body("convergence"))
+                                () -> Objects.equals(body("GET /v1/convergence").get("nodes"), 4)))
+                .as("the revoked node is no longer counted: %s", body("GET /v1/convergence"))
                 .isTrue();
         assertThat(history("edge1"))
                 .as("the revoked node keeps its name")

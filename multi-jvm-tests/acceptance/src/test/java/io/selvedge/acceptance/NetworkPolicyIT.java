@@ -603,7 +603,7 @@ class NetworkPolicyIT {
         try {
             return fabric.query(
                     "cloud1",
-                    "explain %s %s:%d/%s"
+                    "GET /v1/explain?from=%s&to=%s:%d/%s"
                             .formatted(
                                     name.apply(connection.client()),
                                     name.apply(connection.server()),

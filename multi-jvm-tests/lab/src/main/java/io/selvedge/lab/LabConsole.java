@@ -3,8 +3,9 @@
 package io.selvedge.lab;
 
 import io.selvedge.cli.node.NodeSocketClient;
-import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.console.ConsoleLink;
 import io.selvedge.console.ConsoleServer;
+import io.selvedge.json.Json;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -87,16 +88,17 @@ public final class LabConsole {
         var command = "selvedge console" + (lab.equals(LabSession.DEFAULT) ? "" : " --lab " + lab);
         try {
             var link =
-                    new JsonFieldReader(
+                    Json.fromTree(
                             NodeSocketClient.line(
                                     LabSession.authoritySocket(lab),
-                                    ConsoleServer.SPARE_LINK_REQUEST));
+                                    ConsoleServer.SPARE_LINK_REQUEST),
+                            ConsoleLink.class);
             out.printf(
                     "the console is at http://127.0.0.1:%d%s%n",
-                    forward(lab, (int) link.number("port"), null), link.text("path"));
+                    forward(lab, link.port(), null), link.path());
             out.printf(
                     "  - the link works once, within %d minutes; for a new link: %s%n",
-                    Duration.ofSeconds(link.number("validSeconds")).toMinutes(), command);
+                    Duration.ofSeconds(link.validSeconds()).toMinutes(), command);
         } catch (IOException | RuntimeException failed) {
             out.printf(
                     "failed to open the console (%s); to try again: %s%n",

@@ -25,8 +25,6 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -47,6 +45,12 @@ import picocli.CommandLine.Parameters;
             "  selvedge cluster invite shanghai --valid 2d --address cloud.example.org"
         })
 final class ClusterInviteCommand extends ClusterChangingSubcommand {
+    /**
+     * The token with which a cluster can join the cluster set of a host, from {@code selvedge
+     * cluster invite}.
+     */
+    record Output(String cluster, String host, String token, Instant expiresAt) {}
+
     static final String TRANSLATE_OPTION = "--translate-cidrs";
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
@@ -116,17 +120,7 @@ final class ClusterInviteCommand extends ClusterChangingSubcommand {
                 () ->
                         "the token for cluster %s is valid until %s; run this on its cloud node:%n%n  selvedge cluster join %s%n"
                                 .formatted(name, Terminal.time(until), token.text()),
-                () ->
-                        new TreeMap<>(
-                                Map.of(
-                                        "cluster",
-                                        name,
-                                        "host",
-                                        token.host(),
-                                        "token",
-                                        token.text(),
-                                        "expiresAt",
-                                        until.toString())));
+                () -> new Output(name, token.host(), token.text(), until));
     }
 
     private JoinServerInfo server(NodeSettings node, NodeEnrollment enrollment) throws IOException {

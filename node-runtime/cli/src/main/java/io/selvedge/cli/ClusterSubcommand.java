@@ -15,9 +15,7 @@ import io.selvedge.join.JoinRejectedException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Instant;
-import java.util.Map;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -25,6 +23,12 @@ import picocli.CommandLine.Spec;
 
 /** The options and the error handling that all subcommands of {@code selvedge cluster} share. */
 abstract class ClusterSubcommand implements Callable<Integer> {
+    /**
+     * The state of a cluster's membership in the cluster set of a host, after a command has changed
+     * it.
+     */
+    record Output(String cluster, String host, Stage state) {}
+
     @Mixin ManifestSourceOptions source = new ManifestSourceOptions();
     @Mixin OutputOption output = new OutputOption();
     @Spec CommandSpec spec = CommandSpec.create();
@@ -59,18 +63,7 @@ abstract class ClusterSubcommand implements Callable<Integer> {
     void print(String cluster, String host, Stage stage, String message, String... nextSteps) {
         var out = spec.commandLine().getOut();
         if (output.isStructured()) {
-            output.print(
-                    out,
-                    () -> "",
-                    () ->
-                            new TreeMap<>(
-                                    Map.of(
-                                            "cluster",
-                                            cluster,
-                                            "host",
-                                            host,
-                                            "state",
-                                            stage.toString())));
+            output.print(out, () -> "", () -> new Output(cluster, host, stage));
         } else {
             CommandResultPrinter.print(out, message, nextSteps);
         }

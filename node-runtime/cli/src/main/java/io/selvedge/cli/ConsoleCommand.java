@@ -2,21 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.cli.kube.AgentPods;
 import io.selvedge.cli.kube.KubernetesOptions;
 import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
+import io.selvedge.console.ConsoleLink;
 import io.selvedge.console.ConsoleServer;
+import io.selvedge.json.Json;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
@@ -83,7 +82,7 @@ final class ConsoleCommand implements Callable<Integer> {
             var socket = lab.socket(null);
             if (socket.isPresent()) {
                 var link = link(socket.get());
-                int forwarded = lab.forwardConsole((int) link.number("port"), port);
+                int forwarded = lab.forwardConsole(link.port(), port);
                 show(link, forwarded, url -> openBrowser(() -> url));
                 return ExitCode.DONE.code();
             }
@@ -91,12 +90,13 @@ final class ConsoleCommand implements Callable<Integer> {
         return forwardFromCluster();
     }
 
-    private static JsonFieldReader link(Path socket) throws IOException {
-        return new JsonFieldReader(NodeSocketClient.line(socket, ConsoleServer.LINK_REQUEST));
+    private static ConsoleLink link(Path socket) throws IOException {
+        return Json.fromTree(
+                NodeSocketClient.line(socket, ConsoleServer.LINK_REQUEST), ConsoleLink.class);
     }
 
-    private int showOnNode(JsonFieldReader link) {
-        int remote = (int) link.number("port");
+    private int showOnNode(ConsoleLink link) {
+        int remote = link.port();
         int local = port == null ? remote : port;
         show(
                 link,
@@ -106,7 +106,7 @@ final class ConsoleCommand implements Callable<Integer> {
                 // local port, and that program would receive the link.
                 ("from another host, first forward the port: ssh -N -o ExitOnForwardFailure=yes"
                                 + " -L 127.0.0.1:%d:127.0.0.1:%d %s")
-                        .formatted(local, remote, sshDestination(link.text("node"))));
+                        .formatted(local, remote, sshDestination(link.node())));
         return ExitCode.DONE.code();
     }
 
@@ -134,12 +134,12 @@ final class ConsoleCommand implements Callable<Integer> {
                         "failed to get a link from pod %s: %s"
                                 .formatted(pod.name(), answer.err().strip()));
             }
-            var link = new JsonFieldReader(JSON.std.mapFrom(answer.out()));
+            var link = Json.read(answer.out(), ConsoleLink.class);
             // On the authority's host, the console has just started to listen on the default port.
             int local = freePort();
             var path = path(link);
             var err = spec.commandLine().getErr();
-            try (var forward = pods.portForward(pod, (int) link.number("port"), local);
+            try (var forward = pods.portForward(pod, link.port(), local);
                     var console = new ForwardedConsole(forward.getLocalPort(), path, err)) {
                 if (!console.isReachable()) {
                     throw forwardFailure(pod.name());
@@ -191,31 +191,29 @@ final class ConsoleCommand implements Callable<Integer> {
         }
     }
 
-    private static String path(JsonFieldReader link) {
+    private static String path(ConsoleLink link) {
         // Any other text, such as "@example.org/", could make the link refer to another host.
-        if (!link.text("path").matches("/login\\?token=[\\w-]+")) {
+        if (!link.path().matches("/login\\?token=[\\w-]+")) {
             throw new CommandException(
                     ExitCode.FAILED, "the node returned an invalid link; run 'selvedge doctor'");
         }
-        return link.text("path");
+        return link.path();
     }
 
     /** Prints a link. {@code browser} tries to open its URL, and returns whether it did. */
-    private void show(
-            JsonFieldReader link, int localPort, Predicate<String> browser, String... hints) {
+    private void show(ConsoleLink link, int localPort, Predicate<String> browser, String... hints) {
         var url = "http://127.0.0.1:%d%s".formatted(localPort, path(link));
         var out = spec.commandLine().getOut();
         if (output.isStructured()) {
-            var document = new LinkedHashMap<Object, Object>(link.fields());
-            document.put("url", url);
-            output.print(out, () -> url, () -> document);
+
+            output.print(out, () -> url, () -> link.withUrl(url));
             return;
         }
         // These lines are not wrapped, so that they can be copied.
-        out.printf("the console of %s is at %s%n", link.text("node"), url);
+        out.printf("the console of %s is at %s%n", link.node(), url);
         out.printf(
                 "  - the link works once, within %d minutes%s%n",
-                Duration.ofSeconds(link.number("validSeconds")).toMinutes(),
+                Duration.ofSeconds(link.validSeconds()).toMinutes(),
                 !noBrowser && browser.test(url) ? "; opening it in a browser" : "");
         Stream.of(hints).forEach(hint -> out.println("  - " + hint));
         out.flush();

@@ -12,7 +12,6 @@ import io.selvedge.dryrun.DryRunResult.ResourceChange;
 import io.selvedge.dryrun.PolicyDiff;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -88,7 +87,7 @@ final class DiffCommand implements Callable<Integer> {
         output.print(
                 spec.commandLine().getOut(),
                 () -> notes + planText(plans) + text(forecast),
-                () -> document(forecast, plans));
+                () -> DiffOutput.of(forecast, plans));
         return ExitCode.DONE.code();
     }
 
@@ -184,70 +183,5 @@ final class DiffCommand implements Callable<Integer> {
                                 groups(names.subList(0, half)),
                                 names.size() - MAX_PRINTED_GROUPS,
                                 groups(names.subList(names.size() - half, names.size())));
-    }
-
-    private static Map<String, Object> document(
-            DryRunResult forecast, Map<String, List<ResourceChange>> plans) {
-        var document = new LinkedHashMap<String, Object>();
-        var nodes = new ArrayList<Map<String, Object>>();
-        for (var node : forecast.nodes()) {
-            var fields = fields(node.action());
-            fields.put("name", node.name());
-            fields.put("message", node.description());
-            fields.put("enrolled", !forecast.unenrolled().contains(node.name()));
-            nodes.add(fields);
-        }
-        document.put("nodes", nodes);
-        var tunnels = new ArrayList<Map<String, Object>>();
-        for (var tunnel : forecast.tunnels()) {
-            var fields = fields(tunnel.action());
-            fields.put("ends", List.of(tunnel.low(), tunnel.high()));
-            fields.put("why", tunnel.reason());
-            tunnels.add(fields);
-        }
-        document.put("tunnels", tunnels);
-        var pairs = new ArrayList<Map<String, Object>>();
-        for (var pair : forecast.pairs()) {
-            var fields = fields(pair.action());
-            fields.put("ends", List.of(pair.low(), pair.high()));
-            fields.put("pods", List.of(pair.lowPods(), pair.highPods()));
-            fields.put("why", pair.reason());
-            pairs.add(fields);
-        }
-        document.put("filterPairs", pairs);
-        var connections = new ArrayList<Map<String, Object>>();
-        for (var change : forecast.policies().changes()) {
-            var fields = fields(change.action());
-            fields.put("from", change.clients());
-            fields.put("to", change.servers());
-            fields.put("ports", change.ports());
-            fields.put("why", change.reason());
-            connections.add(fields);
-        }
-        document.put("connections", connections);
-        var resources = new ArrayList<Map<String, Object>>();
-        plans.forEach((node, changes) -> {
-            for (var change : changes) {
-                var fields = fields(change.action());
-                fields.put("node", node);
-                fields.put("part", change.part());
-                fields.put("resource", change.resource());
-                fields.put("why", change.reason());
-                fields.put("records", change.records());
-                resources.add(fields);
-            }
-        });
-        document.put("resources", resources);
-        document.put("connectionsComplete", forecast.policies().complete());
-        document.put("policyNotes", forecast.policies().notes());
-        document.put("problems", forecast.problems());
-        return document;
-    }
-
-    /** Returns a mutable map with the JSON fields that all kinds of change have in common. */
-    private static Map<String, Object> fields(DryRunResult.Action action) {
-        var fields = new LinkedHashMap<String, Object>();
-        fields.put("action", action.toString());
-        return fields;
     }
 }

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.cli.kube.KubernetesOptions;
 import io.selvedge.cli.kube.ProgressPoller;
 import io.selvedge.cli.support.CommandException;
@@ -20,7 +19,6 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.Dump;
 import org.snakeyaml.engine.v2.api.DumpSettings;
@@ -81,10 +79,7 @@ final class MigrateCommand extends CommandGroup {
     int inspect(@Mixin OutputOption output) throws IOException {
         try (var cluster = client()) {
             var report = new FabEdgeMigration(cluster, namespace).inspect();
-            output.print(
-                    out(),
-                    () -> text(report),
-                    () -> new ObjectMapper().convertValue(report, Map.class));
+            output.print(out(), () -> text(report), () -> report);
         }
         return ExitCode.DONE.code();
     }

@@ -505,8 +505,12 @@ class ManifestsCommandsTest {
         if (line.equals("GET /v1/pods") || line.startsWith("GET /v1/history")) {
             return """
             {"status":200,"body":{"pods":[{"name":"default/undeclared","node":"edge1"}],\
-            "entries":[{"event":"granted","message":"admitted"},{"event":"published"}]}}\
-            """;
+            "entries":[{%1$s,"event":"granted","message":"admitted"},{%1$s,"event":"published"}]}}\
+            """
+                    .formatted(
+                            """
+                            "kind":"node","happened":"2026-11-22T10:00:00Z","receivedAt":"2026-11-22T10:00:01Z","details":{}\
+                            """);
         }
         var down = Map.of("name", "edge1", "health", Map.of("state", "down", "cause", "no route"));
         var body =

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.console;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.sun.net.httpserver.HttpServer;
 import io.selvedge.api.JdkHttpServerLimits;
+import io.selvedge.json.Json;
+import io.selvedge.node.diagnostics.ApiResponse;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.Inet4Address;
@@ -63,27 +63,29 @@ public final class ConsoleServer implements AutoCloseable {
      *     has the {@code node}, its {@code port}, the link's {@code path} and its expiry time
      */
     public synchronized String newLink(boolean preload) {
-        var response = ConsoleJson.object();
+
         try {
             var open = listener == null ? open() : listener;
             var link = sessions.newLink();
             if (preload) {
                 var _ = open.api().live().start();
             }
-            response.put("status", 200)
-                    .putObject("body")
-                    .put("node", sources.node())
-                    .put("port", open.server().getAddress().getPort())
-                    .put("path", "/login?token=" + link.token())
-                    .put("validSeconds", ConsoleSessions.LINK_LIFETIME.toSeconds())
-                    .putPOJO("expires", link.expires());
             LOG.info("issued a link for the console");
+            return Json.write(
+                    ApiResponse.ok(
+                            new ConsoleLink(
+                                    sources.node(),
+                                    open.server().getAddress().getPort(),
+                                    "/login?token=" + link.token(),
+                                    ConsoleSessions.LINK_LIFETIME.toSeconds(),
+                                    link.expires(),
+                                    "")));
         } catch (IOException failed) {
-            response.put("status", ConsoleException.UNAVAILABLE)
-                    .putObject("body")
-                    .put("problem", "failed to open the console's port: " + failed.getMessage());
+            return Json.write(
+                    ApiResponse.problem(
+                            ConsoleException.UNAVAILABLE,
+                            "failed to open the console's port: " + failed.getMessage()));
         }
-        return new String(ConsoleJson.bytes(response), UTF_8);
     }
 
     @Override

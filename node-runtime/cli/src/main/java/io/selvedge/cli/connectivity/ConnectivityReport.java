@@ -142,27 +142,45 @@ record ConnectivityReport(
                         duration.toSeconds());
     }
 
-    /** Returns the document that {@code connectivity.schema.json} describes. */
-    Map<String, Object> document() {
-        var checks = new ArrayList<Map<String, String>>();
-        for (var result : results) {
-            var fields = new LinkedHashMap<String, String>();
-            fields.put("test", result.test().toString());
-            fields.put("path", result.path().toString());
-            fields.put("from", result.from());
-            fields.put("to", result.to());
-            fields.put("check", result.check());
-            fields.put("result", result.outcome().toString());
-            fields.put("message", result.message());
-            fields.put("command", result.outcome() == Outcome.FAILED ? whyNot(result) : "");
-            checks.add(fields);
-        }
-        var document = new LinkedHashMap<String, Object>();
-        document.put("passed", passed());
-        document.put("seconds", duration.toSeconds());
-        document.put("skippedNodes", unavailable);
-        document.put("checks", checks);
-        return document;
+    /**
+     * The results of {@code selvedge connectivity test}.
+     *
+     * @param skippedNodes the nodes that could not take part
+     */
+    record Output(
+            boolean passed, long seconds, Map<String, String> skippedNodes, List<Check> checks) {}
+
+    /**
+     * The result of one check.
+     *
+     * @param from the client's node, or empty if the result concerns no particular nodes
+     * @param command for a failed check, the command that finds the cause
+     */
+    record Check(
+            TestKind test,
+            PathKind path,
+            String from,
+            String to,
+            String check,
+            Outcome result,
+            String message,
+            String command) {}
+
+    Output document() {
+        var checks =
+                results.stream()
+                        .map(each ->
+                                new Check(
+                                        each.test(),
+                                        each.path(),
+                                        each.from(),
+                                        each.to(),
+                                        each.check(),
+                                        each.outcome(),
+                                        each.message(),
+                                        each.outcome() == Outcome.FAILED ? whyNot(each) : ""))
+                        .toList();
+        return new Output(passed(), duration.toSeconds(), unavailable, checks);
     }
 
     String junit() {

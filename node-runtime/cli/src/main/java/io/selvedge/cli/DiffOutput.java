@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import io.selvedge.dryrun.DryRunResult;
+import io.selvedge.dryrun.DryRunResult.Action;
+import io.selvedge.dryrun.DryRunResult.ResourceChange;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The effect of a manifest change, from {@code selvedge diff}.
+ *
+ * @param filterPairs the pairs of nodes whose pods would be allowed or forbidden to communicate
+ * @param connections the connections that network policies would allow (add) or block (remove)
+ * @param resources the changes on each host; empty without --plan
+ * @param connectionsComplete whether all connections were compared
+ * @param problems the parts of the desired state that the authority would reject
+ */
+record DiffOutput(
+        List<Node> nodes,
+        List<Tunnel> tunnels,
+        List<FilterPair> filterPairs,
+        List<Connection> connections,
+        List<Resource> resources,
+        boolean connectionsComplete,
+        List<String> policyNotes,
+        List<String> problems) {
+    /** A changed node. The change takes effect only if the node is enrolled. */
+    record Node(Action action, String name, String message, boolean enrolled) {}
+
+    record Tunnel(Action action, List<String> ends, String why) {}
+
+    /** A firewall rule between two nodes, with the pod CIDRs of each end. */
+    record FilterPair(Action action, List<String> ends, List<String> pods, String why) {}
+
+    record Connection(
+            Action action, List<String> from, List<String> to, String ports, String why) {}
+
+    /** A tunnel, route or rule on one host, with the records that cause the change. */
+    record Resource(
+            Action action,
+            String node,
+            String part,
+            String resource,
+            String why,
+            List<String> records) {}
+
+    static DiffOutput of(DryRunResult forecast, Map<String, List<ResourceChange>> plans) {
+        var resources = new ArrayList<Resource>();
+        plans.forEach((node, changes) ->
+                changes.forEach(each ->
+                        resources.add(
+                                new Resource(
+                                        each.action(),
+                                        node,
+                                        each.part(),
+                                        each.resource(),
+                                        each.reason(),
+                                        each.records()))));
+        return new DiffOutput(
+                forecast.nodes().stream()
+                        .map(each ->
+                                new Node(
+                                        each.action(),
+                                        each.name(),
+                                        each.description(),
+                                        !forecast.unenrolled().contains(each.name())))
+                        .toList(),
+                forecast.tunnels().stream()
+                        .map(each ->
+                                new Tunnel(
+                                        each.action(),
+                                        List.of(each.low(), each.high()),
+                                        each.reason()))
+                        .toList(),
+                forecast.pairs().stream()
+                        .map(each ->
+                                new FilterPair(
+                                        each.action(),
+                                        List.of(each.low(), each.high()),
+                                        List.of(each.lowPods(), each.highPods()),
+                                        each.reason()))
+                        .toList(),
+                forecast.policies().changes().stream()
+                        .map(each ->
+                                new Connection(
+                                        each.action(),
+                                        each.clients(),
+                                        each.servers(),
+                                        each.ports(),
+                                        each.reason()))
+                        .toList(),
+                resources,
+                forecast.policies().complete(),
+                forecast.policies().notes(),
+                List.copyOf(forecast.problems()));
+    }
+}
