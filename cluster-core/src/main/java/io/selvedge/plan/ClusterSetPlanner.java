@@ -103,7 +103,7 @@ final class ClusterSetPlanner {
 
     private Plan merge(Plan plan, ClusterSetResources added) {
         var allFilter = filter.of(plan.filter(), added.filter());
-        for (var planned : plan.filter().tailMap("skeleton ").values()) {
+        for (var planned : Plan.ofType(plan.filter(), FixedRules.class)) {
             if (planned.resource() instanceof FixedRules rules) {
                 var extended = rules.inClusterSet(added.hasOverlay(), added.translation());
                 allFilter =

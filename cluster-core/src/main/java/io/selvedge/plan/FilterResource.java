@@ -5,7 +5,10 @@ package io.selvedge.plan;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.PersistentSortedMap;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -160,6 +163,20 @@ public sealed interface FilterResource extends HostResource {
         /** Returns the pair for the opposite direction. */
         AllowedPair reversed() {
             return new AllowedPair(/* source= */ destination, /* destination= */ source);
+        }
+
+        /** Returns the pairs of a filter that have the given source, which are adjacent. */
+        public static List<AllowedPair> from(
+                Cidr source, PersistentSortedMap<String, PlannedResource<FilterResource>> filter) {
+            var pairs = new ArrayList<AllowedPair>();
+            for (var planned : filter.tailMap(key(source.toString(), "")).values()) {
+                if (!(planned.resource() instanceof AllowedPair pair
+                        && pair.source.equals(source))) {
+                    break;
+                }
+                pairs.add(pair);
+            }
+            return pairs;
         }
 
         /** Returns the resource key of a pair, given the text form of its two prefixes. */

@@ -5,7 +5,6 @@ package io.selvedge.plan;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterAdmission;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpResource.Rule;
 import io.selvedge.replication.trust.View;
@@ -134,11 +133,7 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
         var ip = new TreeMap<String, PlannedResource<IpResource>>();
         var filter = new TreeMap<String, PlannedResource<FilterResource>>();
         var senders = new ArrayList<>(List.of("lo"));
-        for (var planned : PersistentSortedMap.withPrefix(plan.ip(), "bridge ").values()) {
-            if (planned.resource() instanceof IpResource.PodBridge(var bridge, _)) {
-                senders.add(bridge);
-            }
-        }
+        plan.resources(IpResource.PodBridge.class).forEach(each -> senders.add(each.name()));
         overlaps.forEach((prefix, other) -> {
             var reason = new PlanReason("the host's own network overlaps " + other, List.of());
             senders.forEach(device -> {

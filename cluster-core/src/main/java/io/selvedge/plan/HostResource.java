@@ -9,7 +9,8 @@ import java.util.TreeSet;
 /**
  * An item of host configuration that a driver manages, such as a route, a filter rule or an IKE
  * connection. Its key is a human-readable description of all relevant properties, so two resources
- * with equal keys are equivalent.
+ * with equal keys are equivalent. Each type starts its keys with its own word, so that its
+ * resources sort together.
  */
 public interface HostResource {
     String key();

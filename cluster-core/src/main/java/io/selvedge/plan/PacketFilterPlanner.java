@@ -98,11 +98,10 @@ final class PacketFilterPlanner {
             var grant = before.grant(node);
             for (var cidr : grant == null ? Set.<Cidr>of() : grant.payload().podCidrs()) {
                 // A pair exists in both directions or not at all, and no two nodes share a CIDR.
-                PersistentSortedMap.withPrefix(filter, AllowedPair.key(cidr.toString(), ""))
-                        .forEach((key, planned) -> {
-                            changes.put(key, null);
-                            changes.put(((AllowedPair) planned.resource()).reversed().key(), null);
-                        });
+                for (var pair : AllowedPair.from(cidr, filter)) {
+                    changes.put(pair.key(), null);
+                    changes.put(pair.reversed().key(), null);
+                }
             }
         }
         if (baseline != null && (nodes.contains(self) || !baseline.equals(newBaseline))) {

@@ -6,10 +6,12 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Subject;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,33 +39,8 @@ public record Plan(
         CloudPlan cloud,
         ClusterPathPlan clusterPaths,
         PersistentSortedMap<String, PlanReason> relayReasons) {
-    /** Creates a plan without relayed pairs from any sorted maps. */
-    public Plan(
-            Subject self,
-            @Nullable IpAddress ownAddress,
-            SortedMap<String, PlannedResource<IpResource>> ip,
-            SortedMap<String, PlannedResource<FilterResource>> filter,
-            SortedMap<String, PlannedResource<Conflist>> cni,
-            SortedMap<String, PlannedResource<IpsecResource>> relay,
-            SortedMap<String, PlannedResource<IpsecResource>> direct,
-            SortedMap<Subject, PeerPlan> peers,
-            CloudPlan cloud,
-            ClusterPathPlan clusterPaths) {
-        this(
-                self,
-                ownAddress,
-                PersistentSortedMap.copyOf(ip),
-                PersistentSortedMap.copyOf(filter),
-                PersistentSortedMap.copyOf(cni),
-                PersistentSortedMap.copyOf(relay),
-                PersistentSortedMap.copyOf(direct),
-                PersistentSortedMap.copyOf(peers),
-                cloud,
-                clusterPaths,
-                PersistentSortedMap.empty());
-    }
 
-    /** Creates a plan without remote clusters. */
+    /** Creates a plan without remote clusters and relayed pairs from any sorted maps. */
     public Plan(
             Subject self,
             @Nullable IpAddress ownAddress,
@@ -74,7 +51,18 @@ public record Plan(
             SortedMap<String, PlannedResource<IpsecResource>> direct,
             SortedMap<Subject, PeerPlan> peers,
             CloudPlan cloud) {
-        this(self, ownAddress, ip, filter, cni, relay, direct, peers, cloud, ClusterPathPlan.NONE);
+        this(
+                self,
+                ownAddress,
+                PersistentSortedMap.copyOf(ip),
+                PersistentSortedMap.copyOf(filter),
+                PersistentSortedMap.copyOf(cni),
+                PersistentSortedMap.copyOf(relay),
+                PersistentSortedMap.copyOf(direct),
+                PersistentSortedMap.copyOf(peers),
+                cloud,
+                ClusterPathPlan.NONE,
+                PersistentSortedMap.empty());
     }
 
     /**
@@ -195,9 +183,43 @@ public record Plan(
 
     /** Returns whether the plan assigns the address to the host. */
     public boolean hasAddress(IpAddress address) {
-        return PersistentSortedMap.withPrefix(ip, "address ").values().stream()
-                .anyMatch(each ->
-                        each.resource() instanceof IpResource.Address assigned
-                                && assigned.address().equals(address));
+        return resources(IpResource.Address.class).stream()
+                .anyMatch(each -> each.address().equals(address));
+    }
+
+    /** Returns the IP or filter resources of one record type, in the order of their keys. */
+    public <T extends HostResource> List<T> resources(Class<T> type) {
+        var planned =
+                IpResource.class.isAssignableFrom(type) ? ofType(ip, type) : ofType(filter, type);
+        return planned.stream().map(each -> type.cast(each.resource())).toList();
+    }
+
+    /** Returns the first of the {@link #resources}, or null if there is none. */
+    public <T extends HostResource> @Nullable T first(Class<T> type) {
+        return resources(type).stream().findFirst().orElse(null);
+    }
+
+    /**
+     * Returns the entries of one record type without visiting the others, of which a connector has
+     * very many. The entries of a type are adjacent, so a binary search finds the end of each type.
+     */
+    public static <R extends HostResource> List<PlannedResource<R>> ofType(
+            PersistentSortedMap<String, PlannedResource<R>> all, Class<?> type) {
+        for (int start = 0, end; start < all.size(); start = end) {
+            var current = all.valueAt(start).resource().getClass();
+            end = all.size();
+            for (int last = start; end - last > 1; ) {
+                int middle = (last + end) >>> 1;
+                if (current.isInstance(all.valueAt(middle).resource())) {
+                    last = middle;
+                } else {
+                    end = middle;
+                }
+            }
+            if (current == type) {
+                return IntStream.range(start, end).mapToObj(all::valueAt).toList();
+            }
+        }
+        return List.of();
     }
 }

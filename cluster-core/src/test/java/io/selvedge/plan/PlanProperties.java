@@ -21,6 +21,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
@@ -303,6 +304,18 @@ class PlanProperties {
             var peers = Fabrics.plan(node, view).peers().values();
             assertThat(peers).anyMatch(peer -> peer.kind() == Kind.CONNECTOR);
             assertThat(peers).allMatch(peer -> !peer.reason().records().isEmpty());
+        }
+    }
+
+    @Property(tries = TRIES)
+    void findsAllResourcesOfEachType(@ForAll("worlds") GeneratedFabric world) {
+        for (int node = 0; node < 2; node++) {
+            var plan = Fabrics.plan(node, Fabrics.view(world.records()));
+            Stream.concat(plan.ip().values().stream(), plan.filter().values().stream())
+                    .<HostResource>map(PlannedResource::resource)
+                    .collect(Collectors.groupingBy(HostResource::getClass))
+                    .forEach((type, expected) ->
+                            assertThat(plan.resources(type)).isEqualTo(expected));
         }
     }
 }

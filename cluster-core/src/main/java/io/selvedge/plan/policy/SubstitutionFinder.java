@@ -124,11 +124,8 @@ public final class SubstitutionFinder {
 
     /** Returns the addresses that the node assigns to itself only for its DNS server. */
     private List<IpAddress> dnsServers(Plan plan) {
-        return plan.ip().subMap("address ", "address!").values().stream()
-                .flatMap(each ->
-                        each.resource() instanceof IpResource.Address own
-                                ? Stream.of(own.address())
-                                : Stream.of())
+        return plan.resources(IpResource.Address.class).stream()
+                .map(IpResource.Address::address)
                 .filter(each ->
                         !each.equals(plan.ownAddress())
                                 && !ClusterAdmission.CONTROL_RANGE.contains(each))

@@ -172,12 +172,8 @@ public final class EndpointLocality {
         }
         var reachablePrefixes = new TreeSet<Cidr>();
         for (var pods : baseConfig.pods()) {
-            for (var planned :
-                    plan.filter().subMap("pair " + pods + " ", "pair " + pods + "!").values()) {
-                if (planned.resource() instanceof FilterResource.AllowedPair pair) {
-                    reachablePrefixes.add(pair.destination());
-                }
-            }
+            FilterResource.AllowedPair.from(pods, plan.filter())
+                    .forEach(pair -> reachablePrefixes.add(pair.destination()));
         }
         return PersistentSortedSet.copyOf(reachablePrefixes);
     }
@@ -351,10 +347,7 @@ public final class EndpointLocality {
      * external address.
      */
     boolean isReserved(IpAddress address) {
-        var key = "address " + address;
-        return !address.isRoutable()
-                || isOverlayAddress(address)
-                || !plan.ip().subMap(key + " ", key + "!").isEmpty();
+        return !address.isRoutable() || isOverlayAddress(address) || plan.hasAddress(address);
     }
 
     /**

@@ -91,27 +91,20 @@ public record ServiceRulesNodeConfig(
         if (IkeWorkerDaemon.areEnabled(plan)) {
             IkeWorkerDaemon.ALL.forEach(worker -> ports.add(worker.port()));
         }
-        // Keys starting with "services" and "skeleton" sort after those starting with "pair", so
-        // this skips the many pair rules on a connector.
-        for (var planned : plan.filter().tailMap("services ").values()) {
-            switch (planned.resource()) {
-                case FilterResource.ServiceCidr(var range) -> ranges.add(range);
-                case FilterResource.FixedRules skeleton -> {
-                    tunnels.addAll(skeleton.tunnelDevices());
-                    if (skeleton.overlay()) {
-                        tunnels.add(HostNetworkSettings.OVERLAY_DEVICE);
-                        ports.add(HostNetworkSettings.OVERLAY_PORT);
-                        ownCluster.addAll(skeleton.protectedCidrs());
-                    }
-                    ports.addAll(
-                            List.of(
-                                    skeleton.controlPort(),
-                                    skeleton.gatewayPort(),
-                                    skeleton.clusterPort(),
-                                    skeleton.apiPort()));
-                }
-                default -> {}
+        plan.resources(FilterResource.ServiceCidr.class).forEach(each -> ranges.add(each.cidr()));
+        for (var skeleton : plan.resources(FilterResource.FixedRules.class)) {
+            tunnels.addAll(skeleton.tunnelDevices());
+            if (skeleton.overlay()) {
+                tunnels.add(HostNetworkSettings.OVERLAY_DEVICE);
+                ports.add(HostNetworkSettings.OVERLAY_PORT);
+                ownCluster.addAll(skeleton.protectedCidrs());
             }
+            ports.addAll(
+                    List.of(
+                            skeleton.controlPort(),
+                            skeleton.gatewayPort(),
+                            skeleton.clusterPort(),
+                            skeleton.apiPort()));
         }
         return new ServiceRulesNodeConfig(
                 ranges, conflist.podCidrs(), tunnels, conflist.bridge(), ports, ownCluster);

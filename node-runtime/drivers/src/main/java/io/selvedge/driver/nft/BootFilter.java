@@ -2,9 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import io.selvedge.model.Cidr;
 import io.selvedge.model.Digests;
-import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.plan.FilterResource.FixedRules;
@@ -28,19 +26,19 @@ import java.util.TreeMap;
  */
 public record BootFilter(String script) implements HostResource {
     /**
-     * The key prefixes of the filter resources that change only with the fabric settings or with
-     * this node's own grant.
+     * The types of the filter resources that change only with the fabric settings or with this
+     * node's own grant.
      */
-    private static final List<String> BASE_KEY_PREFIXES =
+    private static final List<Class<?>> BASE_TYPES =
             List.of(
-                    "cluster ",
-                    "fabric ",
-                    "lan ",
-                    "own ",
-                    "remote ",
-                    "services ",
-                    "skeleton ",
-                    "underlay ");
+                    FilterResource.ClusterCidr.class,
+                    FilterResource.FabricCidr.class,
+                    FilterResource.Lan.class,
+                    FilterResource.OwnPods.class,
+                    FilterResource.RemoteCidr.class,
+                    FilterResource.ServiceCidr.class,
+                    FilterResource.FixedRules.class,
+                    FilterResource.Underlay.class);
 
     /**
      * Derives the boot filter from a plan. Returns an empty map if the plan has no packet filter.
@@ -53,12 +51,7 @@ public record BootFilter(String script) implements HostResource {
     static List<PlannedResource<FilterResource>> inputs(Plan plan) {
         var filter = plan.filter();
         var inputs = new ArrayList<PlannedResource<FilterResource>>();
-        var own = new ArrayList<Cidr>();
-        for (var planned : PersistentSortedMap.withPrefix(filter, "own ").values()) {
-            if (planned.resource() instanceof OwnPods(var cidr)) {
-                own.add(cidr);
-            }
-        }
+        var own = plan.resources(OwnPods.class).stream().map(OwnPods::cidr).toList();
         for (var from : own) {
             own.stream()
                     .filter(to -> to.isV6() == from.isV6())
@@ -66,8 +59,8 @@ public record BootFilter(String script) implements HostResource {
                     .filter(Objects::nonNull)
                     .forEach(inputs::add);
         }
-        for (var kind : BASE_KEY_PREFIXES) {
-            inputs.addAll(PersistentSortedMap.withPrefix(filter, kind).values());
+        for (var type : BASE_TYPES) {
+            inputs.addAll(Plan.ofType(filter, type));
         }
         return inputs;
     }

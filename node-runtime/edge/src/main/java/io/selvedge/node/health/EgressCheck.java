@@ -16,6 +16,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
@@ -117,8 +118,8 @@ final class EgressCheck implements HostCheck {
 
     @Override
     public @Nullable Problem run(Plan plan) throws IOException {
-        var probe = PlanFacts.probePod(plan);
-        var rules = PlanFacts.fixedRules(plan);
+        var probe = plan.first(IpResource.ProbePod.class);
+        var rules = plan.first(FilterResource.FixedRules.class);
         return probe == null || rules == null ? null : run(probe, rules.protectedCidrs());
     }
 

@@ -15,6 +15,7 @@ import io.selvedge.model.Problem;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerPath;
+import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
@@ -81,8 +82,8 @@ final class GossipCheck implements HostCheck {
     @Override
     public @Nullable Problem run(Plan plan) throws IOException {
         var own = plan.ownAddress();
-        var fabric = PlanFacts.fabricCidr(plan);
-        var rules = PlanFacts.fixedRules(plan);
+        var fabric = plan.first(FilterResource.FabricCidr.class);
+        var rules = plan.first(FilterResource.FixedRules.class);
         var paths = status.paths().peers();
         var peers =
                 plan.peers().values().stream()

@@ -105,11 +105,8 @@ final class ProbeTargets {
     }
 
     private static Stream<IpAddress> ownPods(Plan plan) {
-        return plan.ip().values().stream()
-                .flatMap(planned ->
-                        planned.resource() instanceof ProbePod(_, var cidrs)
-                                ? cidrs.stream()
-                                : Stream.of())
+        return plan.resources(ProbePod.class).stream()
+                .flatMap(pod -> pod.podCidrs().stream())
                 .map(cidr -> Objects.requireNonNull(cidr.probeAddress()));
     }
 }

@@ -9,6 +9,7 @@ import io.selvedge.driver.nft.NftBlockedPorts;
 import io.selvedge.driver.nft.NftBlockedPorts.PodPort;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Problem;
+import io.selvedge.plan.IpResource;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -65,7 +66,7 @@ final class PublishedPortCheck implements HostCheck {
 
     @Override
     public @Nullable Problem run(Plan plan) throws IOException {
-        var probe = PlanFacts.probePod(plan);
+        var probe = plan.first(IpResource.ProbePod.class);
         return probe == null ? null : run(probe.bridge());
     }
 
