@@ -29,16 +29,6 @@ public record ClusterPath(
         edges = List.copyOf(edges);
     }
 
-    /** Creates a path without remote edges. */
-    public ClusterPath(
-            String name,
-            ClusterRoutes.Route route,
-            @Nullable String via,
-            @Nullable String problem,
-            List<Tunnel> tunnels) {
-        this(name, route, via, problem, tunnels, List.of());
-    }
-
     /** Returns a copy with those of the given paths that lead to this cluster. */
     public ClusterPath withEdges(List<RemoteEdgePath> all) {
         var own = all.stream().filter(each -> each.edge().cluster().equals(name)).toList();

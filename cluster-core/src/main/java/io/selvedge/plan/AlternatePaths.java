@@ -34,33 +34,11 @@ public record AlternatePaths(
         List<Route> edgeRelayRoutes,
         List<IpAddress> barred) {
     public static final AlternatePaths NONE =
-            new AlternatePaths(false, null, 0, null, false, List.of());
+            new AlternatePaths(false, null, 0, null, null, false, List.of(), List.of());
 
     public AlternatePaths {
         edgeRelayRoutes = List.copyOf(edgeRelayRoutes);
         barred = List.copyOf(barred);
-    }
-
-    /**
-     * Creates the options that follow from the records alone, without TCP fallback or barred
-     * addresses.
-     */
-    AlternatePaths(
-            boolean usesOtherConnector,
-            @Nullable HolePunchMappings punch,
-            int tcpPort,
-            @Nullable WorkerAssignment assigned,
-            boolean relays,
-            List<Route> edgeRelayRoutes) {
-        this(
-                usesOtherConnector,
-                punch,
-                tcpPort,
-                null,
-                assigned,
-                relays,
-                edgeRelayRoutes,
-                List.of());
     }
 
     AlternatePaths withUdpConnection(Connection udp) {

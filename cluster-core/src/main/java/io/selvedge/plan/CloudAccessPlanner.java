@@ -108,8 +108,9 @@ final class CloudAccessPlanner {
                         cloudGateways,
                         localGateways,
                         List.of(),
-                        HostNat.ApiRelay.NONE);
-        return new CloudPlan(List.of(), List.of(), new TreeMap<>(), hosts);
+                        HostNat.ApiRelay.NONE,
+                        new TreeSet<>());
+        return new CloudPlan(List.of(), List.of(), new TreeMap<>(), new TreeMap<>(), hosts);
     }
 
     private CloudPlan planCloudNode(List<NodeGrant> connectors) {
@@ -119,13 +120,15 @@ final class CloudAccessPlanner {
                 gateways,
                 otherCni ? probeAddresses(connectors.stream()) : List.of(),
                 connectorsByPrefix.union(),
+                new TreeMap<>(),
                 new HostNat(
                         otherCni ? config.supported(cloud.pods()) : own.podCidrs(),
                         openEdges.merged(),
                         edgeGateways.union(),
                         localGateways,
                         gateways,
-                        apiRelay()));
+                        apiRelay(),
+                        new TreeSet<>()));
     }
 
     private void updateEdges(Plan plan, View view) {

@@ -32,7 +32,7 @@ public record CloudPlan(
         HostNat hosts) {
 
     public static final CloudPlan NONE =
-            new CloudPlan(List.of(), List.of(), new TreeMap<>(), HostNat.NONE);
+            new CloudPlan(List.of(), List.of(), new TreeMap<>(), new TreeMap<>(), HostNat.NONE);
 
     public CloudPlan {
         gateways = List.copyOf(gateways);
@@ -40,14 +40,5 @@ public record CloudPlan(
         connectorsByPrefix = PersistentSortedMap.copyOf(connectorsByPrefix);
         connectorsByRemotePrefix =
                 Collections.unmodifiableSortedMap(new TreeMap<>(connectorsByRemotePrefix));
-    }
-
-    /** Creates the cloud plan of a node that routes nothing to other clusters. */
-    public CloudPlan(
-            List<IpAddress> gateways,
-            List<IpAddress> connectorAddresses,
-            SortedMap<Cidr, List<IpAddress>> connectorsByPrefix,
-            HostNat hosts) {
-        this(gateways, connectorAddresses, connectorsByPrefix, new TreeMap<>(), hosts);
     }
 }

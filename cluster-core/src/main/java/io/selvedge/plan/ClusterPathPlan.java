@@ -45,7 +45,15 @@ public record ClusterPathPlan(
 
     public static final ClusterPathPlan NONE =
             new ClusterPathPlan(
-                    false, false, null, new TreeMap<>(), List.of(), List.of(), new TreeMap<>());
+                    false,
+                    false,
+                    null,
+                    new TreeMap<>(),
+                    List.of(),
+                    List.of(),
+                    new TreeMap<>(),
+                    new TreeMap<>(),
+                    new TreeMap<>());
 
     public ClusterPathPlan {
         clusters = Collections.unmodifiableSortedMap(clusters);
@@ -54,27 +62,6 @@ public record ClusterPathPlan(
         problems = Collections.unmodifiableSortedMap(problems);
         edges = Collections.unmodifiableSortedMap(edges);
         relayedEdges = Collections.unmodifiableSortedMap(relayedEdges);
-    }
-
-    /** Creates a plan without remote edges. */
-    public ClusterPathPlan(
-            boolean connector,
-            boolean host,
-            @Nullable IpAddress controlAddress,
-            SortedMap<String, RemoteCluster> clusters,
-            List<Subject> ownConnectors,
-            List<IpAddress> sources,
-            SortedMap<String, String> problems) {
-        this(
-                connector,
-                host,
-                controlAddress,
-                clusters,
-                ownConnectors,
-                sources,
-                problems,
-                new TreeMap<>(),
-                new TreeMap<>());
     }
 
     ClusterPathPlan withEdges(

@@ -90,7 +90,15 @@ final class ClusterPathPlanner {
         var communities = home == null ? List.<String>of() : communities(in.own(), home);
         if (home == null || (!connector && communities.isEmpty())) {
             return new ClusterPathPlan(
-                    connector, false, null, clusters, List.of(), List.of(), problems);
+                    connector,
+                    false,
+                    null,
+                    clusters,
+                    List.of(),
+                    List.of(),
+                    problems,
+                    new TreeMap<>(),
+                    new TreeMap<>());
         }
         var reports = new TreeMap<Subject, ClusterRoutes>();
         in.settings()
@@ -128,7 +136,9 @@ final class ClusterPathPlanner {
                 clusters,
                 List.copyOf(reports.keySet()),
                 in.own().podCidrs().stream().map(Cidr::gateway).filter(plan::hasAddress).toList(),
-                problems);
+                problems,
+                new TreeMap<>(),
+                new TreeMap<>());
     }
 
     private static SortedMap<Subject, ClusterRoutes.Route> routesTo(

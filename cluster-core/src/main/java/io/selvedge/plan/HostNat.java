@@ -57,7 +57,8 @@ public record HostNat(
                     new TreeMap<>(),
                     new TreeMap<>(),
                     List.of(),
-                    ApiRelay.NONE);
+                    ApiRelay.NONE,
+                    new TreeSet<>());
 
     public HostNat {
         pods = Collections.unmodifiableSortedSet(Cidr.merged(pods));
@@ -66,17 +67,6 @@ public record HostNat(
         localGateways = Collections.unmodifiableSortedMap(new TreeMap<>(localGateways));
         senders = List.copyOf(senders);
         otherClusters = Collections.unmodifiableSortedSet(Cidr.merged(otherClusters));
-    }
-
-    /** Creates the translation of a node that knows no other clusters. */
-    public HostNat(
-            SortedSet<Cidr> pods,
-            SortedSet<Cidr> remotePods,
-            SortedMap<IpAddress, IpAddress> remoteGateways,
-            SortedMap<IpAddress, IpAddress> localGateways,
-            List<IpAddress> senders,
-            ApiRelay apiRelay) {
-        this(pods, remotePods, remoteGateways, localGateways, senders, apiRelay, new TreeSet<>());
     }
 
     HostNat withOtherClusters(SortedSet<Cidr> prefixes) {

@@ -274,7 +274,8 @@ final class RemoteEdgePlanner {
                             connection,
                             connection == null ? List.of() : routes(edge, selectors),
                             reason,
-                            new AlternatePaths(false, punch, 0, null, false, List.of())));
+                            new AlternatePaths(
+                                    false, punch, 0, null, null, false, List.of(), List.of())));
         }
 
         /**

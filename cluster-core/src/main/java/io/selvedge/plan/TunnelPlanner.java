@@ -97,8 +97,10 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostNetworkSettings confi
                         usesOtherConnector,
                         null,
                         fabric.ports().tcp(),
+                        null,
                         assigned,
                         false,
+                        List.of(),
                         List.of()));
     }
 
@@ -135,7 +137,8 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostNetworkSettings confi
                     null,
                     List.of(),
                     reason,
-                    new AlternatePaths(false, null, 0, null, false, edgeRelayRoutes));
+                    new AlternatePaths(
+                            false, null, 0, null, null, false, edgeRelayRoutes, List.of()));
         }
         boolean initiator = path.initiator().equals(here.node());
         var target =
@@ -162,8 +165,10 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostNetworkSettings confi
                         punch,
                         0,
                         null,
+                        null,
                         transit != null && there.payload().isRelay(),
-                        edgeRelayRoutes));
+                        edgeRelayRoutes,
+                        List.of()));
     }
 
     /**

@@ -166,7 +166,12 @@ public final class ClusterPathSelector {
                             paths.put(
                                     name,
                                     new ClusterPath(
-                                            name, NEVER_REACHED, null, problem, List.of())));
+                                            name,
+                                            NEVER_REACHED,
+                                            null,
+                                            problem,
+                                            List.of(),
+                                            List.of())));
             if (report != null || !ownRoutes.isEmpty()) {
                 report = new ClusterRoutes(ownRoutes);
             }
@@ -379,7 +384,8 @@ public final class ClusterPathSelector {
             var tunnels = cluster.tunnels().stream().map(this::status).toList();
             var problem = route.state() == State.DOWN ? problem(cluster, hop != null) : null;
             paths.put(
-                    cluster.name(), new ClusterPath(cluster.name(), route, via, problem, tunnels));
+                    cluster.name(),
+                    new ClusterPath(cluster.name(), route, via, problem, tunnels, List.of()));
         }
 
         private ClusterPath.Tunnel status(Tunnel tunnel) {

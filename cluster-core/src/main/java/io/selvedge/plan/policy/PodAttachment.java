@@ -25,16 +25,6 @@ public record PodAttachment(
         addresses = List.copyOf(addresses);
     }
 
-    /** Creates an attachment whose MAC address is unknown. */
-    public PodAttachment(
-            String hostInterface,
-            String namespace,
-            String name,
-            String uid,
-            List<IpAddress> addresses) {
-        this(hostInterface, namespace, name, uid, addresses, Bytes.EMPTY);
-    }
-
     /** Returns this attachment for a pod whose UID is unknown. */
     public PodAttachment withName(String podNamespace, String podName) {
         return new PodAttachment(hostInterface, podNamespace, podName, "", addresses, mac);

@@ -35,16 +35,6 @@ public record PolicyInputs(
         runningPods = List.copyOf(runningPods);
     }
 
-    /** Creates the inputs of a node that substitutes no addresses. */
-    public PolicyInputs(
-            Subject self,
-            Map<Subject, NodeCidrs> nodes,
-            TrustedPolicies policies,
-            List<PodAttachment> attachments,
-            List<RunningPod> runningPods) {
-        this(self, nodes, policies, attachments, runningPods, AddressSubstitutions.NONE);
-    }
-
     /** The pod CIDRs in a node's grant, and whether the node is an edge. */
     public record NodeCidrs(boolean edge, SortedSet<Cidr> podCidrs) {}
 
@@ -56,7 +46,12 @@ public record PolicyInputs(
             List<PodAttachment> attachments,
             List<RunningPod> runningPods) {
         return new PolicyInputs(
-                self, nodes(self, view, null, Map.of()), policies, attachments, runningPods);
+                self,
+                nodes(self, view, null, Map.of()),
+                policies,
+                attachments,
+                runningPods,
+                AddressSubstitutions.NONE);
     }
 
     /**

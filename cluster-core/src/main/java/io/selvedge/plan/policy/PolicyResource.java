@@ -24,11 +24,7 @@ public sealed interface PolicyResource {
      *
      * @param mac the only source MAC address of the port; if empty, its first frame determines it
      */
-    record OpenPort(String hostInterface, IpAddress address, Bytes mac) implements PolicyResource {
-        public OpenPort(String hostInterface, IpAddress address) {
-            this(hostInterface, address, Bytes.EMPTY);
-        }
-    }
+    record OpenPort(String hostInterface, IpAddress address, Bytes mac) implements PolicyResource {}
 
     /** Assigns a chain to the connections of a local pod address. */
     record PodChain(IpAddress address, Hook hook, String chain) implements PolicyResource {}

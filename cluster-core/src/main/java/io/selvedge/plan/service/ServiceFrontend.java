@@ -34,17 +34,6 @@ public record ServiceFrontend(
         sources = sources == null ? null : List.copyOf(sources);
     }
 
-    /** Creates a frontend to which all clients may connect. */
-    public ServiceFrontend(
-            String service,
-            MatchKey entry,
-            List<Backend> backends,
-            List<Backend> lingering,
-            int affinitySeconds,
-            List<IpAddress> hairpins) {
-        this(service, entry, backends, lingering, affinitySeconds, hairpins, null);
-    }
-
     /** The ways in which a connection can arrive at a Service. */
     public enum Kind {
         CLUSTER_IP,

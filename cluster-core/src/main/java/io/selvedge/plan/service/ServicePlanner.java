@@ -288,7 +288,7 @@ public final class ServicePlanner {
                     var entry = new MatchKey(Kind.OTHER_PROXY, address, protocol, port.port());
                     all.add(
                             new ServiceFrontend(
-                                    spec.id(), entry, List.of(), List.of(), 0, List.of()));
+                                    spec.id(), entry, List.of(), List.of(), 0, List.of(), null));
                 }
             }
         }

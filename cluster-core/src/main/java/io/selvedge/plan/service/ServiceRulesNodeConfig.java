@@ -37,7 +37,12 @@ public record ServiceRulesNodeConfig(
     /** The empty configuration for a node whose pods use another CNI plugin. */
     static final ServiceRulesNodeConfig OTHER_CNI =
             new ServiceRulesNodeConfig(
-                    new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), "", new TreeSet<>());
+                    new TreeSet<>(),
+                    new TreeSet<>(),
+                    new TreeSet<>(),
+                    "",
+                    new TreeSet<>(),
+                    new TreeSet<>());
 
     /**
      * The ports that are always reserved: those for IKE, NAT traversal and DNS, and the default
@@ -63,16 +68,6 @@ public record ServiceRulesNodeConfig(
         tunnels = Collections.unmodifiableSortedSet(new TreeSet<>(tunnels));
         reservedPorts = Collections.unmodifiableSortedSet(new TreeSet<>(reservedPorts));
         ownCluster = Collections.unmodifiableSortedSet(Cidr.merged(ownCluster));
-    }
-
-    /** Creates the configuration of a node without the overlay. */
-    public ServiceRulesNodeConfig(
-            SortedSet<Cidr> ranges,
-            SortedSet<Cidr> pods,
-            SortedSet<String> tunnels,
-            String bridge,
-            SortedSet<Integer> reservedPorts) {
-        this(ranges, pods, tunnels, bridge, reservedPorts, new TreeSet<>());
     }
 
     /**

@@ -6,6 +6,7 @@ import static io.selvedge.plan.policy.PolicyExamples.byId;
 import static io.selvedge.plan.policy.PolicyExamples.pod;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.PodAddresses;
@@ -108,7 +109,7 @@ class PodResolverTest {
     void unlistedLocalPodUsesTheLabelsOfItsOwnSandbox() {
         var addresses = List.of(IpAddress.parse("10.244.1.2"));
         var labels = Map.of("app", "job");
-        attachments.add(new PodAttachment("veth1", "x", "job", "uid-1", addresses));
+        attachments.add(new PodAttachment("veth1", "x", "job", "uid-1", addresses, Bytes.EMPTY));
         running.add(runningJob(List.of(IpAddress.parse("10.244.1.3")), labels));
         assertThat(at("10.244.1.2")).isEqualTo(new PolicyPod("x", "job", null, null));
         running.set(0, runningJob(addresses, Map.of()));
@@ -130,7 +131,13 @@ class PodResolverTest {
         var snapshot = new Snapshot(true, true, 0, Map.of(), Map.of(), cloudPods);
         var policies = new TrustedPolicies(snapshot, false, nodePods, reported);
         var inputs =
-                new PolicyInputs(RandomPolicyWorld.SELF, nodes, policies, attachments, running);
+                new PolicyInputs(
+                        RandomPolicyWorld.SELF,
+                        nodes,
+                        policies,
+                        attachments,
+                        running,
+                        AddressSubstitutions.NONE);
         return PodResolver.of(inputs).end(IpAddress.parse(address)).pod();
     }
 }

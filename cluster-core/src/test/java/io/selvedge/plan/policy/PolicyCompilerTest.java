@@ -11,6 +11,7 @@ import static io.selvedge.plan.policy.PolicyExamples.policy;
 import static io.selvedge.plan.policy.PolicyExamples.rule;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LabelSelector;
 import io.selvedge.model.NetworkPolicy;
@@ -151,7 +152,8 @@ class PolicyCompilerTest {
                                         pod.namespace(),
                                         pod.name(),
                                         pod.uid(),
-                                        pod.addresses()))
+                                        pod.addresses(),
+                                        Bytes.EMPTY))
                         .toList();
         return new PolicyInputs(
                 self,
@@ -159,6 +161,7 @@ class PolicyCompilerTest {
                 new TrustedPolicies(
                         snapshot, false, Map.of(self, new NodePods(localPods)), Map.of()),
                 attachments,
-                List.of());
+                List.of(),
+                AddressSubstitutions.NONE);
     }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.policy;
 
+import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LabelSelector;
@@ -128,7 +129,8 @@ public final class RandomPolicyWorld {
                 new TrustedPolicies(
                         snapshot(), false, new TreeMap<>(nodePods), new TreeMap<>(podAddresses)),
                 List.copyOf(attachments.values()),
-                List.copyOf(running.values()));
+                List.copyOf(running.values()),
+                AddressSubstitutions.NONE);
     }
 
     /** Returns the inputs of a node that reaches some servers at gateway addresses. */
@@ -218,7 +220,8 @@ public final class RandomPolicyWorld {
                         anonymous ? "" : pod.namespace(),
                         anonymous ? "" : pod.name(),
                         pod.uid(),
-                        addresses));
+                        addresses,
+                        Bytes.EMPTY));
         if (random.nextInt(4) > 0) {
             list(1, pod);
         }

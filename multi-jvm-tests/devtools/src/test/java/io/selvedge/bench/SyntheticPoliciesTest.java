@@ -4,11 +4,13 @@ package io.selvedge.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.PolicyBucket;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.Subject;
+import io.selvedge.plan.policy.AddressSubstitutions;
 import io.selvedge.plan.policy.PodAttachment;
 import io.selvedge.plan.policy.PolicyCompiler;
 import io.selvedge.plan.policy.PolicyInputs;
@@ -88,7 +90,12 @@ class SyntheticPoliciesTest {
             var address = cidr.address(2 + attachments.size());
             attachments.add(
                     new PodAttachment(
-                            pod.name(), pod.namespace(), pod.name(), "", List.of(address)));
+                            pod.name(),
+                            pod.namespace(),
+                            pod.name(),
+                            "",
+                            List.of(address),
+                            Bytes.EMPTY));
         }
         var snapshot =
                 new TrustedPolicies.Snapshot(
@@ -98,6 +105,7 @@ class SyntheticPoliciesTest {
                 Map.of(self, new PolicyInputs.NodeCidrs(true, new TreeSet<>(Set.of(cidr)))),
                 new TrustedPolicies(snapshot, false, Map.of(self, new NodePods(local)), Map.of()),
                 attachments,
-                List.of());
+                List.of(),
+                AddressSubstitutions.NONE);
     }
 }

@@ -28,7 +28,8 @@ public abstract class ServiceTableContract {
                     cidrs("10.244.1.0/24", "fd44:0:0:1::/64"),
                     new TreeSet<>(List.of("ipsec0", "ipsec1")),
                     "cni0",
-                    new TreeSet<>(List.of(53, 4500)));
+                    new TreeSet<>(List.of(53, 4500)),
+                    new TreeSet<>());
 
     private static final ServiceFrontend IPV4_FRONTEND =
             tcp("10.96.0.5", "10.244.1.10", "10.244.2.10");
@@ -166,7 +167,8 @@ public abstract class ServiceTableContract {
                                                 || kind == ServiceFrontend.Kind.EXTERNAL_FROM_NODE)
                                         && BASE_CONFIG.pods().stream()
                                                 .anyMatch(own -> own.contains(each)))
-                        .toList());
+                        .toList(),
+                null);
     }
 
     private static SortedSet<Cidr> cidrs(String... all) {

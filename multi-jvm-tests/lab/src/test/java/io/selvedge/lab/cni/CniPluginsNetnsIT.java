@@ -38,7 +38,7 @@ class CniPluginsNetnsIT {
             Files.createSymbolicLink(
                     plugins.resolve(plugin), CniChain.DEBIAN_PLUGIN_DIR.resolve(plugin));
         }
-        new CniDriver(directory, ipam, plugins)
+        new CniDriver(directory, ipam, plugins, null, () -> {})
                 .apply(new HostResourceDiff<>(List.of(), List.of(planned)));
 
         try (var node = NetworkNamespace.create("machine-cni");
@@ -109,7 +109,7 @@ class CniPluginsNetnsIT {
                         "fd45:0:0:1::/64");
         var planned =
                 new PlannedResource<>(conflist, new PlanReason("required by the test", List.of()));
-        var driver = new CniDriver(directory, directory.resolve("ipam"), null);
+        var driver = new CniDriver(directory, directory.resolve("ipam"), null, null, () -> {});
         driver.apply(new HostResourceDiff<>(List.of(), List.of(planned)));
         assertThat(HostResource.keys(driver.observe())).containsExactly(conflist.key());
 

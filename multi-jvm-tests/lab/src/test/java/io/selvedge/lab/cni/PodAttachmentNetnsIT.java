@@ -170,7 +170,12 @@ class PodAttachmentNetnsIT {
                     plugins.resolve(plugin), CniChain.DEBIAN_PLUGIN_DIR.resolve(plugin));
         }
         var planned = new PlannedResource<>(NETWORK, new PlanReason("test", List.of()));
-        new CniDriver(directory, directory.resolve("ipam"), scripts ? plugins : null)
+        new CniDriver(
+                        directory,
+                        directory.resolve("ipam"),
+                        scripts ? plugins : null,
+                        null,
+                        () -> {})
                 .apply(new HostResourceDiff<>(List.of(), List.of(planned)));
         return new CniChain(
                 directory.resolve(CniDriver.FILE),

@@ -3,6 +3,7 @@
 package io.selvedge.sim.check;
 
 import io.selvedge.driver.memory.MemoryPolicyTable;
+import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.PolicyIntent;
@@ -190,7 +191,7 @@ public final class NetworkPolicyChecks {
     }
 
     private static PolicyResource.OpenPort openPort(Sandbox sandbox) {
-        return new PolicyResource.OpenPort(sandbox.port(), sandbox.address());
+        return new PolicyResource.OpenPort(sandbox.port(), sandbox.address(), Bytes.EMPTY);
     }
 
     /** Checks that one version explains the whole table, and that it is not an older version. */

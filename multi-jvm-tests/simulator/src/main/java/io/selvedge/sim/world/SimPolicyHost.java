@@ -5,6 +5,7 @@ package io.selvedge.sim.world;
 import io.selvedge.driver.AttachmentSource;
 import io.selvedge.driver.PodSource;
 import io.selvedge.driver.memory.MemoryPolicyTable;
+import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.TransportProtocol;
@@ -231,7 +232,8 @@ public final class SimPolicyHost implements AttachmentSource {
                             pod.namespace(),
                             pod.name(),
                             pod.uid(),
-                            List.of(each.address())));
+                            List.of(each.address()),
+                            Bytes.EMPTY));
         }
         return new Ports(attachments, acknowledged, Set.of());
     }

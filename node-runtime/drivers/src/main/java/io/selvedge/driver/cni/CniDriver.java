@@ -70,15 +70,6 @@ public final class CniDriver implements Driver<Conflist> {
     }
 
     /**
-     * Creates a driver for the given CNI configuration and IPAM directories.
-     *
-     * @param binDir the CNI plugin directory, or null to install no plugin scripts
-     */
-    public CniDriver(Path confDir, Path ipamDir, @Nullable Path binDir) {
-        this(confDir, ipamDir, binDir, null, () -> {});
-    }
-
-    /**
      * Creates a driver that awaits a check before it creates the conflist.
      *
      * @param pluginSource the directory from which to add the standard plugins to {@code binDir},

@@ -321,7 +321,7 @@ public final class HostAttachmentSource implements AttachmentSource {
                     && owners.size() == 1
                     && addresses.stream()
                             .allMatch(each -> Collections.frequency(used, each) == 1)) {
-                var pod = new PodAttachment(port, "", "", "", addresses);
+                var pod = new PodAttachment(port, "", "", "", addresses, Bytes.EMPTY);
                 add(new Entry(pod, owners.iterator().next(), null, Map.of()));
             }
         });

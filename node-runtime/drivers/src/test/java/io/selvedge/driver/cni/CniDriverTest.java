@@ -30,7 +30,7 @@ class CniDriverTest extends CniContract {
 
     @Override
     protected Driver<Conflist> openDriver() {
-        return new CniDriver(directory.resolve("net.d"), IPAM, null);
+        return new CniDriver(directory.resolve("net.d"), IPAM, null, null, () -> {});
     }
 
     @Override
@@ -76,7 +76,7 @@ class CniDriverTest extends CniContract {
     @Test
     void reportsPodsWithAddressesOutsidePodCidr() throws IOException {
         var conflist = firstPlan().getFirst();
-        var driver = new CniDriver(directory.resolve("net.d"), directory, null);
+        var driver = new CniDriver(directory.resolve("net.d"), directory, null, null, () -> {});
         var plan = new TreeMap<String, PlannedResource<Conflist>>();
         plan.put(
                 conflist.key(), new PlannedResource<>(conflist, new PlanReason("test", List.of())));
@@ -98,7 +98,7 @@ class CniDriverTest extends CniContract {
     @Test
     void reportsIpv4PodsWhenNodeBecomesIpv6Only() throws IOException {
         var conflist = conflist(1400, "fd44:0:0:1::/64");
-        var driver = new CniDriver(directory.resolve("net.d"), directory, null);
+        var driver = new CniDriver(directory.resolve("net.d"), directory, null, null, () -> {});
         driver.apply(
                 new HostResourceDiff<>(
                         List.of(),

@@ -5,6 +5,7 @@ package io.selvedge.driver.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.plan.policy.PolicyChange;
@@ -34,7 +35,8 @@ class MemoryPolicyTableTest {
         for (var change :
                 List.of(
                         new PolicyChange(List.of(DROP), List.of()),
-                        new PolicyChange(List.of(new OpenPort("veth0", POD)), List.of()),
+                        new PolicyChange(
+                                List.of(new OpenPort("veth0", POD, Bytes.EMPTY)), List.of()),
                         adding(DROP),
                         adding(chain("drop", new Verdict.Accept())),
                         adding(chain("other", new Verdict.Jump("missing"))),

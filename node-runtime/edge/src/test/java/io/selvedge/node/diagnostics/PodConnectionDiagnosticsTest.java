@@ -10,6 +10,7 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.driver.PortTester;
 import io.selvedge.json.Json;
+import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.ClusterSetIntent;
@@ -649,7 +650,8 @@ class PodConnectionDiagnosticsTest {
                                         "shop",
                                         pod.name(),
                                         "",
-                                        pod.addresses()))
+                                        pod.addresses(),
+                                        Bytes.EMPTY))
                         .toList(),
                 closedPorts,
                 Map.of(),

@@ -227,6 +227,7 @@ class RemoteClusterDiagnosticsTest {
                         route,
                         null,
                         state == ClusterRoutes.State.DOWN ? "no tunnel" : null,
+                        List.of(),
                         List.of()));
     }
 

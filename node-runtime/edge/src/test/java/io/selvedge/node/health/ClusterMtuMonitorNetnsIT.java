@@ -71,7 +71,8 @@ class ClusterMtuMonitorNetnsIT {
                         new ClusterRoutes.Route(ClusterRoutes.State.DIRECT, "cloud1", 0),
                         null,
                         null,
-                        List.of(new ClusterPath.Tunnel(tunnel.connector(), endpoint, true)));
+                        List.of(new ClusterPath.Tunnel(tunnel.connector(), endpoint, true)),
+                        List.of());
         status.publish(new StatusRegistry.Clusters(new TreeMap<>(Map.of("suzhou", path))));
         assertThat(monitor.isDue(plan)).isTrue();
         var results = new LinkedBlockingQueue<Runnable>();

@@ -113,6 +113,11 @@ class ClusterMetricsTest {
 
     private static ClusterPath path(String name, ClusterRoutes.State state) {
         return new ClusterPath(
-                name, new ClusterRoutes.Route(state, "cloud1", 1_000), null, null, List.of());
+                name,
+                new ClusterRoutes.Route(state, "cloud1", 1_000),
+                null,
+                null,
+                List.of(),
+                List.of());
     }
 }

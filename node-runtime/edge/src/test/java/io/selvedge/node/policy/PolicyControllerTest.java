@@ -160,7 +160,7 @@ class PolicyControllerTest {
         var web = new PodIdentity("shop", "web", "", labels, List.of(), WEB.addresses());
         nodePods.put(SELF, new NodePods(new TreeMap<>(Map.of(web.id(), web))));
         deliver();
-        var anonymous = new PodAttachment("veth9", "", "", "", WEB.addresses());
+        var anonymous = new PodAttachment("veth9", "", "", "", WEB.addresses(), Bytes.EMPTY);
         bridge.attach(anonymous);
 
         controller = newController();
@@ -387,7 +387,7 @@ class PolicyControllerTest {
         controller.portsChanged();
         reconcile();
         advance(1_000);
-        bridge.attach(new PodAttachment("veth2", "", "", "", WEB.addresses()));
+        bridge.attach(new PodAttachment("veth2", "", "", "", WEB.addresses(), Bytes.EMPTY));
         advance(300);
         assertThat(isOpen(WEB)).isFalse();
 
@@ -405,7 +405,7 @@ class PolicyControllerTest {
         bridge.addUnidentified("veth2");
         controller.portsChanged();
         reconcile();
-        bridge.attach(new PodAttachment("veth2", "", "", "", WEB.addresses()));
+        bridge.attach(new PodAttachment("veth2", "", "", "", WEB.addresses(), Bytes.EMPTY));
         advance(60_000);
 
         assertThat(due - millis).isGreaterThan(60_000);
@@ -489,7 +489,8 @@ class PolicyControllerTest {
     }
 
     private static PodAttachment pod(String port, String name, String address) {
-        return new PodAttachment(port, "shop", name, "", List.of(IpAddress.parse(address)));
+        return new PodAttachment(
+                port, "shop", name, "", List.of(IpAddress.parse(address)), Bytes.EMPTY);
     }
 
     private static PodAddresses addressesOf(PodAttachment pod) {

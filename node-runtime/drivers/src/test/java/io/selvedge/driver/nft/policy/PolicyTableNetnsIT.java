@@ -384,7 +384,7 @@ class PolicyTableNetnsIT {
         assertThat(receivers(5, BROADCAST, announcement(mac(5), reused, reused))).contains(3);
         table.forgetConnections(List.of(reused));
         var added = isolate(reused, Hook.INGRESS);
-        added.add(new OpenPort("veth5", reused));
+        added.add(new OpenPort("veth5", reused, Bytes.EMPTY));
         table.change(new PolicyChange(List.of(), added));
 
         assertThat(node.exec("ip neighbor show " + reused)).doesNotContain("02:00:00:00:00:02");
@@ -674,7 +674,9 @@ class PolicyTableNetnsIT {
             var address = Cidr.parse("10.8.0.0/16").address(i + 1);
             var added = isolate(address, Hook.INGRESS);
             added.addAll(
-                    List.of(new OpenPort("new" + i, address), new AddressElement("s1", address)));
+                    List.of(
+                            new OpenPort("new" + i, address, Bytes.EMPTY),
+                            new AddressElement("s1", address)));
             long start = threads.getCurrentThreadCpuTime();
             assertThat(table.change(new PolicyChange(List.of(), added))).isLessThan(20);
             nanos[i] = threads.getCurrentThreadCpuTime() - start;
@@ -715,8 +717,8 @@ class PolicyTableNetnsIT {
     private static List<PolicyResource> openPorts(int... hosts) {
         var ports = new ArrayList<PolicyResource>();
         for (int host : hosts) {
-            ports.add(new OpenPort("veth" + host, pod(host, false)));
-            ports.add(new OpenPort("veth" + host, pod(host, true)));
+            ports.add(new OpenPort("veth" + host, pod(host, false), Bytes.EMPTY));
+            ports.add(new OpenPort("veth" + host, pod(host, true), Bytes.EMPTY));
         }
         return ports;
     }

@@ -25,6 +25,7 @@ import io.selvedge.driver.nft.NodeAddressNatRules;
 import io.selvedge.driver.nft.policy.NftPolicyTable;
 import io.selvedge.driver.testing.EchoServer;
 import io.selvedge.driver.testing.NetworkNamespace;
+import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
@@ -192,8 +193,8 @@ class ServiceTableNetnsIT extends ServiceTableContract {
         var all = new ArrayList<>(clients);
         all.addAll(
                 List.of(
-                        new OpenPort("veth10", IpAddress.parse(client)),
-                        new OpenPort("veth11", backend),
+                        new OpenPort("veth10", IpAddress.parse(client), Bytes.EMPTY),
+                        new OpenPort("veth11", backend, Bytes.EMPTY),
                         new Chain("in", List.of(new ChainRule(allow, new Verdict.Accept()), drop)),
                         new Chain("out", List.of(dropEgress)),
                         new PodChain(backend, Hook.INGRESS, "in"),
@@ -410,7 +411,8 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                         new TreeMap<>(),
                         new TreeMap<>(),
                         List.of(),
-                        new HostNat.ApiRelay(BASE_CONFIG.gateways(), servers));
+                        new HostNat.ApiRelay(BASE_CONFIG.gateways(), servers),
+                        new TreeSet<>());
         var plan =
                 new Plan(
                         new Subject("beijing", "cloud1"),
@@ -421,7 +423,8 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                         new TreeMap<>(),
                         new TreeMap<>(),
                         new TreeMap<>(),
-                        new CloudPlan(List.of(), List.of(), new TreeMap<>(), hosts));
+                        new CloudPlan(
+                                List.of(), List.of(), new TreeMap<>(), new TreeMap<>(), hosts));
         host.node.exec(
                 "nft -f -",
                 NodeAddressNatRules.of(plan).firstEntry().getValue().resource().table().script());
@@ -549,7 +552,8 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                                         each.backends(),
                                         first.getFirst().backends(),
                                         0,
-                                        List.of()))
+                                        List.of(),
+                                        null))
                         .toList();
         table.sync(BASE_CONFIG, first::forEach);
         try (var podFlow = host.pod.inside(() -> EchoServer.udpFlow(VIP, 53));
