@@ -302,7 +302,9 @@ class FabricGuaranteesIT extends SharedDemoLab {
      * path after verifying the path again.
      */
     private static long timesRouteAdded(String prefix) {
-        return Pattern.compile("updating path routes: add \\[[^]]*path " + Pattern.quote(prefix))
+        return Pattern.compile(
+                        "updating path routes: add \\[[^]]*route "
+                                + Pattern.quote(prefix + " table 219"))
                 .matcher(fabric.log("edge1"))
                 .results()
                 .count();
