@@ -18,8 +18,8 @@ import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.model.KubeWriteRequest;
 import io.selvedge.kube.model.ManagedResourceKind;
 import io.selvedge.kube.operator.ClusterObjects;
+import io.selvedge.kube.operator.KubeResourceClient;
 import io.selvedge.kube.operator.Operator;
-import io.selvedge.kube.resource.KubeResourceClient;
 import io.selvedge.kube.setup.NodeCleanup;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -260,7 +260,7 @@ class OperatorIT {
     }
 
     private void checkLoopFixesDriftAndThenIdles() throws Exception {
-        var loop = Thread.ofVirtual().start(new Operator(objects, nodes).loop(access));
+        var loop = Thread.ofVirtual().start(new Operator(access, objects, nodes).loop());
         try {
             await().atMost(TIMEOUT)
                     .until(() ->
@@ -311,7 +311,7 @@ class OperatorIT {
     }
 
     private boolean writeOnce(KubeResourceClient api) throws IOException {
-        var operator = new Operator(objects, nodes);
+        var operator = new Operator(access, objects, nodes);
         var facts = operator.facts();
         var writes =
                 facts == null

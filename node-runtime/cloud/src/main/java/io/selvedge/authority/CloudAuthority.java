@@ -25,9 +25,9 @@ import io.selvedge.console.ConsoleServer;
 import io.selvedge.console.ConsoleSources;
 import io.selvedge.imports.DerivedServiceAllocator;
 import io.selvedge.intent.kubernetes.ObjectListener;
+import io.selvedge.kube.control.LoopClock;
 import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.kube.status.KubeStatusWriter;
-import io.selvedge.kube.status.StatusClock;
 import io.selvedge.membership.ClusterComponent;
 import io.selvedge.membership.ReloadingTlsContext;
 import io.selvedge.membership.TlsStores;
@@ -261,7 +261,7 @@ public final class CloudAuthority implements NodeAuthority {
                         cluster.access(),
                         new KubeStatusWriter.Nodes(
                                 api.diagnostics(), api.lastSeen(), trail::healthVersion),
-                        StatusClock.SYSTEM);
+                        LoopClock.SYSTEM);
     }
 
     /** Returns the nodes that have a grant, without the health that only the audit log has. */

@@ -11,6 +11,7 @@ import io.selvedge.bootstrap.CloudNodeDiscoverySources;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.CertificateLifetime;
 import io.selvedge.enrollment.CertificateRenewer;
+import io.selvedge.enrollment.ClusterInvitations;
 import io.selvedge.enrollment.TokenSettings;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.imports.KubeImportWriter;
@@ -56,8 +57,11 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
         if (cluster != null) {
             authority.runInBackground(
                     "operator",
-                    new Operator(objects, new CloudNodeOperatorAdapter(authority, host, tokens))
-                            .loop(cluster.access()));
+                    new Operator(
+                                    cluster.access(),
+                                    objects,
+                                    new CloudNodeOperatorAdapter(authority, host, tokens))
+                            .loop());
         }
         var directories = settings.directories();
         if (directories != null) {
@@ -86,11 +90,14 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
                 authority.runInBackground(
                         "cluster-objects",
                         new ClusterObjectLoop(
-                                enrollment,
-                                authority,
-                                host,
-                                kubernetes,
-                                TokenJoinServer.port(node)));
+                                        enrollment,
+                                        authority,
+                                        host,
+                                        kubernetes,
+                                        TokenJoinServer.port(node),
+                                        new ClusterTokenReconciler(
+                                                new ClusterInvitations(enrollment.authority())))
+                                .loop());
             }
         }
         if (settings.directories() != null) {

@@ -6,10 +6,11 @@ import io.selvedge.authority.CloudAuthority;
 import io.selvedge.enrollment.ClusterInventory;
 import io.selvedge.enrollment.ClusterInventoryEntry;
 import io.selvedge.enrollment.ClusterInventoryEntry.Stage;
-import io.selvedge.enrollment.ClusterInvitations;
 import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.join.JoinServerInfo;
+import io.selvedge.kube.control.ControlLoop;
+import io.selvedge.kube.control.LoopClock;
 import io.selvedge.kube.operator.ClusterTokenClient;
 import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.model.Backoff;
@@ -19,58 +20,49 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
-import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Writes tokens to the Cluster objects in Kubernetes, and passes the state of each cluster to the
- * status writer. Runs until interrupted.
+ * status writer.
  */
 record ClusterObjectLoop(
         NodeEnrollment enrollment,
         CloudAuthority authority,
         NodeAuthority.Host host,
         ClusterTokenClient kubernetes,
-        int port)
-        implements Runnable {
+        int port,
+        ClusterTokenReconciler tokens)
+        implements ControlLoop.Task {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterObjectLoop.class);
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
-    private static final Backoff BACKOFF = Backoff.between(POLL_INTERVAL, Duration.ofSeconds(30));
 
-    @Override
-    public void run() {
-        var tokens = new ClusterTokenReconciler(new ClusterInvitations(enrollment.authority()));
-        var backoff = BACKOFF;
-        var lastError = "";
-        try (kubernetes) {
-            while (true) {
-                var intent = authority.intent();
-                var error =
-                        intent == null || !authority.isStatusWriter()
-                                ? ""
-                                : reconcile(intent, tokens);
-                if (!error.isEmpty() && !error.equals(lastError)) {
-                    LOG.warn("failed to update the Cluster objects, retrying: {}", error);
-                }
-                lastError = error;
-                backoff = error.isEmpty() ? BACKOFF : backoff.doubled();
-                Thread.sleep(backoff.pause());
-            }
-        } catch (InterruptedException closed) {
-            Thread.currentThread().interrupt();
-        }
+    ControlLoop loop() {
+        return ControlLoop.periodic(
+                this,
+                LoopClock.SYSTEM,
+                Backoff.between(Duration.ofSeconds(4), Duration.ofSeconds(30)));
     }
 
-    /** Runs one round, and returns its error or an empty string. */
-    private String reconcile(Intent intent, ClusterTokenReconciler tokens) {
-        Map<String, ClusterInventoryEntry> clusters = Map.of();
+    @Override
+    public boolean isLeader() {
+        return authority.isStatusWriter();
+    }
+
+    @Override
+    public Duration reconcile(boolean notified) throws IOException {
+        var intent = authority.intent();
+        if (intent == null) {
+            return POLL_INTERVAL;
+        }
+        var clusters = ClusterInventory.read(enrollment, intent, host.view().get(), Instant.now());
         var error = "";
         try {
-            clusters = ClusterInventory.read(enrollment, intent, host.view().get(), Instant.now());
             var observed = kubernetes.objects().tokens();
             if (tokens.hasWork(observed)) {
                 for (var change :
@@ -81,12 +73,26 @@ record ClusterObjectLoop(
             }
         } catch (IOException | RuntimeException failed) {
             error = Objects.requireNonNullElse(failed.getMessage(), failed.toString());
+            throw failed;
+        } finally {
+            if (!clusters.isEmpty()) {
+                authority.updateClusterSet(
+                        status(clusters.values(), kubernetes.objects().secretName(), error));
+            }
         }
-        if (!clusters.isEmpty()) {
-            authority.updateClusterSet(
-                    status(clusters.values(), kubernetes.objects().secretName(), error));
+        return POLL_INTERVAL;
+    }
+
+    @Override
+    public void reportFailure(@Nullable Throwable failure) {
+        if (failure != null) {
+            LOG.warn("failed to update the Cluster objects, retrying: {}", failure.getMessage());
         }
-        return error;
+    }
+
+    @Override
+    public void disconnect() {
+        kubernetes.close();
     }
 
     private JoinServerInfo server(Intent intent) throws IOException {

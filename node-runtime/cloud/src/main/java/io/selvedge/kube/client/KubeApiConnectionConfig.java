@@ -110,7 +110,7 @@ public record KubeApiConnectionConfig(@Nullable Path kubeconfig) {
      * @param permissionHint instructions for obtaining the missing permission, which are appended
      *     if the request was forbidden
      */
-    public static String describe(Exception failed, String permissionHint) {
+    public static String describe(Throwable failed, String permissionHint) {
         if (failed instanceof KubernetesClientException rejected
                 && rejected.getStatus() != null
                 && rejected.getStatus().getMessage() != null) {

@@ -11,6 +11,7 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.imports.ImportPlanner;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.imports.ImportQueue.Priority;
+import io.selvedge.kube.model.DesiredJson;
 import io.selvedge.model.DerivedServiceNames;
 import java.net.HttpURLConnection;
 import java.time.Duration;

@@ -11,6 +11,7 @@ import io.selvedge.imports.DerivedService;
 import io.selvedge.imports.ImportedService;
 import io.selvedge.imports.PlannedServiceImport;
 import io.selvedge.intent.ApiKind;
+import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.model.Backoff;
@@ -48,8 +49,6 @@ public final class KubeImportWriter implements AutoCloseable {
     private static final Duration COREFILE_CHECK_INTERVAL = Duration.ofSeconds(30);
     private static final Duration CRD_CHECK_INTERVAL = Duration.ofSeconds(10);
     private static final Duration REPORT_ERRORS_AFTER = Duration.ofSeconds(4);
-    private static final ApiKind NAMESPACES =
-            new NamespaceKind("v1", "Namespace", "namespaces", false);
 
     private final KubeApiConnectionConfig access;
     private final ImportReconciler reconciler = new ImportReconciler();
@@ -70,10 +69,6 @@ public final class KubeImportWriter implements AutoCloseable {
 
     private long importsCheckAt;
     private @Nullable String importsProblem;
-
-    private record NamespaceKind(
-            String apiVersion, String kindName, String plural, boolean isNamespaced)
-            implements ApiKind {}
 
     /** A connection with its watches, whose events wait in a queue for the writer's thread. */
     private record Session(KubeApiClient client, Queue<Runnable> events) {}
@@ -261,7 +256,7 @@ public final class KubeImportWriter implements AutoCloseable {
         watchImports(next, millis);
         listAndWatch(
                 next,
-                NAMESPACES,
+                IntentKind.NAMESPACE,
                 (object, deleted) ->
                         reconciler.observeNamespace(
                                 KubeApiClient.name(object),

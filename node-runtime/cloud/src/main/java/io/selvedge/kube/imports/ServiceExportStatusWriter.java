@@ -5,7 +5,6 @@ package io.selvedge.kube.imports;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
-import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.imports.ImportPlanner;
 import io.selvedge.intent.DeclaredObjects;
@@ -13,6 +12,8 @@ import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.kube.control.ObjectApplier;
+import io.selvedge.kube.model.DesiredJson;
 import io.selvedge.model.Digests;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.PersistentSortedMap;
@@ -31,7 +32,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the conditions of ServiceExports. It learns the objects from the watch of the intent, and
@@ -50,7 +50,7 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
 
     private static final Duration RETRY_DELAY = Duration.ofSeconds(4);
 
-    private final KubeApiConnectionConfig access;
+    private final ObjectApplier api;
     private final Map<String, Observed> exports = new ConcurrentHashMap<>();
     private final NavigableSet<String> changed = new ConcurrentSkipListSet<>();
 
@@ -58,7 +58,7 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
     private final Map<String, Long> dueAt = new HashMap<>();
     private final SortedMap<String, String> problems = new TreeMap<>();
     private PersistentSortedMap<String, ServiceIntent> services = PersistentSortedMap.empty();
-    private @Nullable KubeApiClient client;
+
     private long retryAt = Long.MIN_VALUE;
 
     /** A ServiceExport. Its conditions are stored as JSON text, which is smaller than a tree. */
@@ -89,7 +89,7 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
     }
 
     public ServiceExportStatusWriter(KubeApiConnectionConfig access) {
-        this.access = access;
+        api = new ObjectApplier(access);
     }
 
     @Override
@@ -229,18 +229,14 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
 
     /** Applies the conditions, which leaves other types in place. Returns false if that fails. */
     private boolean write(String id, Observed export, ArrayNode conditions, long millis) {
-        int slash = id.indexOf('/');
+
         try {
-            client = client == null ? new KubeApiClient(access) : client;
-            client.applyStatus(
+            api.applyStatus(
                     IntentKind.SERVICE_EXPORT.inVersion(export.apiVersion()),
                     ImportKind.MANAGER,
-                    new ObjectMetaBuilder()
-                            .withNamespace(id.substring(0, slash))
-                            .withName(id.substring(slash + 1))
-                            .withUid(export.uid())
-                            .build(),
-                    Map.of("status", Map.of("conditions", conditions)));
+                    id,
+                    export.uid(),
+                    Map.of("conditions", conditions));
             problems.remove(id);
             return true;
         } catch (IOException | KubernetesClientException failed) {
@@ -271,9 +267,6 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
     /** Closes the connection. A later call to {@link #reconcile} opens a new connection. */
     @Override
     public void close() {
-        if (client != null) {
-            client.close();
-            client = null;
-        }
+        api.close();
     }
 }

@@ -11,8 +11,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * Computes the API writes that turn the existing objects of one kind into the desired objects.
@@ -37,9 +35,7 @@ final class ObjectDiff {
         var writes = new ArrayList<KubeWriteRequest>();
         var unmatched = new TreeMap<>(live.of(kind));
         if (kind == ManagedResourceKind.DAEMON_SET) {
-            unmatched.remove(
-                    PodTemplates.CLOUD); // Helm owns this DaemonSet, even if an earlier release
-            // labeled it as the operator's.
+            unmatched.remove(PodTemplates.CLOUD); // Helm owns this DaemonSet.
         }
         for (var each : desired) {
             var object = hashed(each);
@@ -90,21 +86,9 @@ final class ObjectDiff {
      * Returns whether the existing object contains all desired values. The API server and other
      * controllers may have added more.
      */
-    private static boolean containsAll(JsonNode existing, JsonNode desired) {
-        if (desired.isObject()) {
-            return desired.properties().stream()
-                    .filter(field -> !field.getKey().equals(RESOURCES))
-                    .allMatch(
-                            field -> containsAll(existing.path(field.getKey()), field.getValue()));
-        }
-        if (desired.isArray()) {
-            return items(desired)
-                    .allMatch(item -> items(existing).anyMatch(other -> containsAll(other, item)));
-        }
-        return existing.asText().equals(desired.asText());
-    }
-
-    private static Stream<JsonNode> items(JsonNode array) {
-        return IntStream.range(0, array.size()).mapToObj(array::path);
+    private static boolean containsAll(JsonNode existing, ObjectNode desired) {
+        var compared = desired.deepCopy();
+        compared.findParents(RESOURCES).forEach(parent -> ((ObjectNode) parent).remove(RESOURCES));
+        return DesiredJson.matches(existing, compared, true);
     }
 }

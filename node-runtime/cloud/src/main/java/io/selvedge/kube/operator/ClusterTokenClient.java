@@ -8,6 +8,7 @@ import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.kube.control.ObjectApplier;
 import io.selvedge.kube.model.ManagedResourceKind;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -23,15 +24,15 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterTokenClient implements AutoCloseable {
     private static final Duration SECRET_POLL_INTERVAL = Duration.ofSeconds(10);
 
-    private final KubeApiConnectionConfig access;
+    private final ObjectApplier api;
     private final ClusterTokenObjects objects;
-    private @Nullable KubeApiClient client;
+
     private String memberToken = "";
     private @Nullable IOException secretError;
     private long nextPoll = System.nanoTime();
 
     public ClusterTokenClient(KubeApiConnectionConfig access, ClusterTokenObjects objects) {
-        this.access = access;
+        api = new ObjectApplier(access);
         this.objects = objects;
     }
 
@@ -49,7 +50,8 @@ public final class ClusterTokenClient implements AutoCloseable {
         patch.putObject("spec").put("token", token.isEmpty() ? null : token);
         try {
             var _ =
-                    client().resource(IntentKind.CLUSTER, object)
+                    api.client()
+                            .resource(IntentKind.CLUSTER, object)
                             .patch(PatchContext.of(PatchType.JSON_MERGE), patch.toString());
         } catch (KubernetesClientException failed) {
             close();
@@ -73,7 +75,8 @@ public final class ClusterTokenClient implements AutoCloseable {
             try {
                 // The Roles permit listing the Secret by name, but not getting it.
                 var secrets =
-                        client().list(
+                        api.client()
+                                .list(
                                         "/api/v1/namespaces/%s/secrets?fieldSelector=metadata.name%%3D%s"
                                                 .formatted(
                                                         ManagedResourceKind.NAMESPACE,
@@ -99,19 +102,9 @@ public final class ClusterTokenClient implements AutoCloseable {
         return memberToken;
     }
 
-    private KubeApiClient client() throws IOException {
-        if (client == null) {
-            client = new KubeApiClient(access);
-        }
-        return client;
-    }
-
     /** Closes the connection. A later request opens a new connection with fresh credentials. */
     @Override
     public synchronized void close() {
-        if (client != null) {
-            client.close();
-            client = null;
-        }
+        api.close();
     }
 }

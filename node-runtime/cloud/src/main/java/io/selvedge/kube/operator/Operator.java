@@ -3,6 +3,9 @@
 package io.selvedge.kube.operator;
 
 import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.kube.control.ControlLoop;
+import io.selvedge.kube.control.LoopClock;
+import io.selvedge.kube.control.ObjectApplier;
 import io.selvedge.kube.model.AgentPod;
 import io.selvedge.kube.model.AgentRollingUpdate;
 import io.selvedge.kube.model.JoinConfig;
@@ -10,25 +13,49 @@ import io.selvedge.kube.model.LiveKubeObjects;
 import io.selvedge.kube.model.OperatorInputs;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.kube.model.OperatorPlan;
-import io.selvedge.kube.resource.OperatorReconcileLoop;
 import io.selvedge.kube.status.NodePollResult;
+import io.selvedge.model.Backoff;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reconciles agent pods, invitations and Calico IPPools with the Fabric resource. No other part of
- * the fabric waits for the operator.
+ * the fabric waits for the operator. Each round lists the objects again, so the process can be
+ * killed at any point.
  */
-public record Operator(ClusterObjects objects, Host host)
-        implements OperatorReconcileLoop.DesiredStateSource {
+public final class Operator implements ControlLoop.Task {
+    /**
+     * The interval for checking whether the model's inputs have changed. The check does not contact
+     * the API server.
+     */
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
+
+    /** The maximum time between two rounds, because a watch can fail without any notification. */
+    private static final Duration RESYNC_INTERVAL = Duration.ofMinutes(5);
+
+    private static final Duration MIN_ROUND_INTERVAL = Duration.ofMillis(500);
+
+    private static final Backoff BACKOFF =
+            Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(1));
+
+    private final KubeApiConnectionConfig access;
+    private final ClusterObjects objects;
+    private final Host host;
+    private Backoff requeues = BACKOFF;
+    private @Nullable OperatorInputs known;
+
+    /** The client whose watches run until the next round. */
+    private @Nullable KubeResourceClient watching;
 
     /** The cloud node on which the operator runs. */
     public interface Host {
@@ -69,12 +96,71 @@ public record Operator(ClusterObjects objects, Host host)
         void reportError(@Nullable String error);
     }
 
-    /** Returns the reconcile loop, which runs until its thread is interrupted. */
-    public Runnable loop(KubeApiConnectionConfig access) {
-        return new OperatorReconcileLoop(access, this, objects.poolChanges());
+    public Operator(KubeApiConnectionConfig access, ClusterObjects objects, Host host) {
+        this.access = access;
+        this.objects = objects;
+        this.host = host;
+    }
+
+    /** Returns the loop, which runs until its thread is interrupted. */
+    public Runnable loop() {
+        return new ControlLoop(
+                this,
+                LoopClock.SYSTEM,
+                objects.poolChanges(),
+                POLL_INTERVAL,
+                MIN_ROUND_INTERVAL,
+                BACKOFF);
     }
 
     @Override
+    public boolean hasNewInput() {
+        return !Objects.equals(known, facts());
+    }
+
+    @Override
+    public Duration reconcile(boolean notified) throws IOException, InterruptedException {
+        disconnect();
+        var facts = facts();
+        var backoff = notified || !Objects.equals(known, facts) ? BACKOFF : requeues;
+        known = facts;
+        if (facts == null) {
+            return RESYNC_INTERVAL;
+        }
+        var api = new KubeResourceClient(access);
+        watching = api;
+        long start = System.nanoTime();
+        var live = api.list(facts.kinds());
+        var listing = Duration.ofNanos(System.nanoTime() - start);
+        var plan = reconcile(facts, live);
+        ObjectApplier.writeAll(plan.writes(), host::isLeader, api::write);
+        // Pause for four times as long as the listing took. In a large cluster some pod is
+        // always changing, so rounds would otherwise run continuously and overload the API server.
+        Thread.sleep(listing.multipliedBy(4));
+        api.onChange(objects.poolChanges()::release);
+        requeues = plan.requeue() ? backoff.doubled() : BACKOFF;
+        return plan.requeue() ? backoff.pause() : RESYNC_INTERVAL;
+    }
+
+    @Override
+    public void reportFailure(@Nullable Throwable failure) {
+        host.reportError(
+                failure == null
+                        ? null
+                        : KubeApiConnectionConfig.describe(
+                                failure,
+                                "run 'selvedge upgrade', or apply operator/rbac.yaml of the Helm chart"));
+    }
+
+    @Override
+    public void disconnect() {
+        if (watching != null) {
+            watching.close();
+            watching = null;
+        }
+    }
+
+    /** Returns the current inputs, or null while the operator must not act. It is polled. */
     public @Nullable OperatorInputs facts() {
         var intent = host.intent();
         return intent == null || !isLeader()
@@ -87,7 +173,7 @@ public record Operator(ClusterObjects objects, Host host)
         return host.isLeader();
     }
 
-    @Override
+    /** Computes the writes that turn the live objects into the desired objects. */
     public OperatorPlan reconcile(OperatorInputs facts, LiveKubeObjects live) throws IOException {
         var bareEdges = facts.bareEdges().stream().map(NodeFacts::name).toList();
         var withoutKeys = live.nodesWithPod(AgentPod::lacksKeys);
@@ -111,11 +197,6 @@ public record Operator(ClusterObjects objects, Host host)
                             facts.fabric().connectors().containsKey(node),
                             pollCache.getFirst());
                 });
-    }
-
-    @Override
-    public void reportError(@Nullable String error) {
-        host.reportError(error);
     }
 
     /**

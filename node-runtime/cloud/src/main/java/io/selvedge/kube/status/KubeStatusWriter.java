@@ -9,6 +9,9 @@ import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.kube.control.ControlLoop;
+import io.selvedge.kube.control.LoopClock;
+import io.selvedge.kube.control.ObjectApplier;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
@@ -24,7 +27,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -41,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * otherwise at growing intervals. Nothing is written while the status is unchanged. All work runs
  * on a dedicated thread, so callers never block.
  */
-public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
+public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KubeStatusWriter.class);
 
     /** The delay that batches changes which arrive close together. */
@@ -62,12 +64,9 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
     /** The pause between two writes, which leaves capacity for other clients of the API server. */
     private static final Duration WRITE_INTERVAL = Duration.ofMillis(20);
 
-    /** Write failures are reported only once the retry backoff has reached this duration. */
-    private static final Duration REPORT_ERRORS_AFTER = Duration.ofSeconds(4);
-
     private final KubeApiConnectionConfig access;
     private final Nodes nodes;
-    private final StatusClock clock;
+    private final LoopClock clock;
     private final Map<String, ObservedKubeObject> objects = new ConcurrentHashMap<>();
     private final Map<String, ObservedKubeObject> objectsWithoutStatus = new ConcurrentHashMap<>();
     private final WarningEventWriter events;
@@ -83,7 +82,7 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
     private volatile boolean leader;
     private long polledHealthVersion;
     private Backoff pollBackoff = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(5));
-    private Backoff writeBackoff = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(2));
+    private Set<String> polledResponding = Set.of();
 
     /**
      * Provides access to the health of the fabric's nodes.
@@ -104,14 +103,25 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
         }
     }
 
-    private KubeStatusWriter(KubeApiConnectionConfig access, Nodes nodes, StatusClock clock) {
+    private KubeStatusWriter(KubeApiConnectionConfig access, Nodes nodes, LoopClock clock) {
         this.access = access;
         this.nodes = nodes;
         this.clock = clock;
-        this.thread = Thread.ofVirtual().name("kubernetes-status").unstarted(this::run);
+        var retries = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(2));
+        this.thread =
+                Thread.ofVirtual()
+                        .name("kubernetes-status")
+                        .unstarted(
+                                new ControlLoop(
+                                        this,
+                                        clock,
+                                        updates,
+                                        CHECK_INTERVAL,
+                                        BATCH_DELAY,
+                                        retries));
         this.events =
                 new WarningEventWriter(access, objectsWithoutStatus, this::intentIfLeader, clock);
-        this.eventThread = Thread.ofVirtual().name("kubernetes-events").unstarted(events);
+        this.eventThread = Thread.ofVirtual().name("kubernetes-events").unstarted(events.loop());
     }
 
     private @Nullable ClusterIntent intentIfLeader() {
@@ -124,7 +134,7 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
      * leader and an intent is known.
      */
     public static KubeStatusWriter start(
-            KubeApiConnectionConfig access, Nodes nodes, StatusClock clock) {
+            KubeApiConnectionConfig access, Nodes nodes, LoopClock clock) {
         var status = new KubeStatusWriter(access, nodes, clock);
         status.thread.start();
         status.eventThread.start();
@@ -216,6 +226,7 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
         updates.release();
     }
 
+    @Override
     public boolean isLeader() {
         return leader;
     }
@@ -225,46 +236,14 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
         return Optional.ofNullable(lastError).or(events::lastError);
     }
 
-    private void run() {
-        try {
-            var next = now();
-            while (true) {
-                awaitUpdate(next);
-                try {
-                    next = reconcile();
-                } catch (RuntimeException | StackOverflowError | OutOfMemoryError failed) {
-                    LOG.warn("failed to update the status of Kubernetes objects", failed);
-                    next = now().plus(pollBackoff.max());
-                }
-            }
-        } catch (InterruptedException interrupted) {
-            // The writer was closed. No state needs saving, because the next writer continues from
-            // the status stored in the Kubernetes objects.
-        }
-    }
-
-    private void awaitUpdate(Instant until) throws InterruptedException {
-        var responding = responding();
-        while (now().isBefore(until)) {
-            var left = Duration.between(now(), until);
-            var timeout = left.compareTo(CHECK_INTERVAL) < 0 ? left : CHECK_INTERVAL;
-            if (clock.tryAcquire(updates, timeout) || !responding.equals(responding())) {
-                pollBackoff = pollBackoff.reset();
-                break;
-            }
-            if (healthVersion() != polledHealthVersion) {
-                break;
-            }
-        }
-        clock.sleep(BATCH_DELAY);
-        updates.drainPermits();
+    @Override
+    public boolean hasNewInput() {
+        return !polledResponding.equals(responding()) || healthVersion() != polledHealthVersion;
     }
 
     private long healthVersion() {
         try {
-            return leader && currentIntent != null
-                    ? nodes.healthVersion().getAsLong()
-                    : polledHealthVersion;
+            return currentIntent != null ? nodes.healthVersion().getAsLong() : polledHealthVersion;
         } catch (RuntimeException unavailable) {
             LOG.debug("failed to read the health of the nodes from the audit log", unavailable);
             return polledHealthVersion;
@@ -280,14 +259,19 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
     }
 
     /**
-     * Polls the nodes, writes the status changes that are due, and returns the time of the next
-     * run.
+     * Polls the nodes, writes the status changes that are due, and returns the time until the next
+     * round.
      */
-    private Instant reconcile() throws InterruptedException {
+    @Override
+    public Duration reconcile(boolean notified) throws IOException, InterruptedException {
+        var responding = responding();
+        if (notified || !responding.equals(polledResponding)) {
+            pollBackoff = pollBackoff.reset();
+        }
+        polledResponding = responding;
         var intent = currentIntent;
-        if (intent == null || !leader) {
-            lastError = null;
-            return now().plus(pollBackoff.max());
+        if (intent == null) {
+            return pollBackoff.max();
         }
         polledHealthVersion = healthVersion();
         var answer = nodes.diagnostics().apply(new DiagnosticsRequest.Checks(null));
@@ -304,62 +288,33 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
                         object -> ClusterSetStatus.addTo(calculator.of(object), object, clusterSet),
                         now(),
                         wallClock());
-        if (!found.changes().isEmpty()) {
-            write(found.changes());
+        // Batches can be hours apart, so each has its own connection.
+        try (var api = new ObjectApplier(access)) {
+            ObjectApplier.writeAll(found.changes(), this::isLeader, change -> write(api, change));
         }
         var next = now().plus(pollBackoff.pause());
         pollBackoff = pollBackoff.doubled();
-        return found.nextCheck().isBefore(next) ? found.nextCheck() : next;
+        return Duration.between(now(), found.nextCheck().isBefore(next) ? found.nextCheck() : next);
     }
 
-    private void write(List<StatusChange> changes) throws InterruptedException {
-        Exception failure = null;
-        // Create a new client for each batch of writes. Batches can be hours apart, and the token
-        // of an old client may have been rotated by then.
-        try (var api = new KubeStatusClient(access)) {
-            for (var change : changes) {
-                if (!leader) {
-                    return;
-                }
-                try {
-                    write(api, change);
-                } catch (KubernetesClientException failed) {
-                    if (!KubeApiConnectionConfig.isObjectError(failed)) {
-                        throw failed;
-                    }
-                    failure = failed;
-                }
-                clock.sleep(WRITE_INTERVAL);
-            }
-        } catch (IOException | KubernetesClientException failed) {
-            failure = failed;
-        }
-        if (failure == null) {
-            writeBackoff = writeBackoff.reset();
-            lastError = null;
-            return;
-        }
-        long maxDelay = writeBackoff.pause().toMillis();
-        if (writeBackoff.pause().compareTo(REPORT_ERRORS_AFTER) >= 0) {
-            lastError =
-                    ("failed to write object status to the API server of %s, so it"
-                                    + " may be out of date: %s")
-                            .formatted(
-                                    access,
-                                    KubeApiConnectionConfig.describe(
-                                            failure, KubeApiConnectionConfig.RBAC_FIX));
-        }
-        writeBackoff = writeBackoff.doubled();
-        pollBackoff = pollBackoff.reset();
-        clock.sleep(
-                Duration.ofMillis(
-                        ThreadLocalRandom.current().nextLong(maxDelay / 2, maxDelay + 1)));
+    @Override
+    public void reportFailure(@Nullable Throwable failure) {
+        lastError =
+                failure == null
+                        ? null
+                        : "failed to write object status to the API server of %s, so it may be out of date: %s"
+                                .formatted(
+                                        access,
+                                        KubeApiConnectionConfig.describe(
+                                                failure, KubeApiConnectionConfig.RBAC_FIX));
     }
 
-    private void write(KubeStatusClient api, StatusChange change) {
+    private void write(ObjectApplier api, StatusChange change)
+            throws IOException, InterruptedException {
+        clock.sleep(WRITE_INTERVAL);
         var next = change.next();
         try {
-            api.write(next);
+            ConditionWriter.writeStatus(api, next);
         } catch (KubernetesClientException failed) {
             if (failed.getCode() != HttpURLConnection.HTTP_NOT_FOUND) {
                 throw failed;
@@ -374,7 +329,9 @@ public final class KubeStatusWriter implements ObjectListener, AutoCloseable {
                                 ? known.withConditions(next.conditions())
                                 : known);
         debouncer.recordWritten(change, now());
-        change.events().forEach(stored -> api.recordEvent(next, stored.value(), wallClock()));
+        for (var event : change.events()) {
+            ConditionWriter.recordEvent(api, next, event.value());
+        }
     }
 
     private Instant now() {

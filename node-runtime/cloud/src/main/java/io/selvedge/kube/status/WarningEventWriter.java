@@ -3,13 +3,12 @@
 package io.selvedge.kube.status;
 
 import io.selvedge.kube.client.KubeApiConnectionConfig;
-import io.selvedge.kube.status.WarningEventSchedule.DueEvent;
+import io.selvedge.kube.control.ControlLoop;
+import io.selvedge.kube.control.LoopClock;
+import io.selvedge.kube.control.ObjectApplier;
 import io.selvedge.model.Backoff;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -19,21 +18,15 @@ import org.jspecify.annotations.Nullable;
  * Records the Events that {@link WarningEventSchedule} selects, one small batch at a time. It runs
  * on its own thread, so that a backlog of Events does not delay status conditions.
  */
-final class WarningEventWriter implements Runnable {
+final class WarningEventWriter implements ControlLoop.Task {
     private static final Duration BATCH_INTERVAL = Duration.ofSeconds(2);
-
-    /**
-     * Failures are reported only once the backoff has reached this duration, because Events also
-     * fail briefly while a namespace is being deleted.
-     */
-    private static final Duration REPORT_ERRORS_AFTER = Duration.ofSeconds(16);
 
     private final KubeApiConnectionConfig access;
     private final Map<String, ObservedKubeObject> objects;
     private final Supplier<@Nullable ClusterIntent> intent;
-    private final StatusClock clock;
+    private final LoopClock clock;
     private final WarningEventSchedule schedule = new WarningEventSchedule();
-    private Backoff backoff = Backoff.between(BATCH_INTERVAL, Duration.ofMinutes(1));
+
     private volatile @Nullable String lastError;
 
     /**
@@ -46,7 +39,7 @@ final class WarningEventWriter implements Runnable {
             KubeApiConnectionConfig access,
             Map<String, ObservedKubeObject> objects,
             Supplier<@Nullable ClusterIntent> intent,
-            StatusClock clock) {
+            LoopClock clock) {
         this.access = access;
         this.objects = objects;
         this.intent = intent;
@@ -57,54 +50,29 @@ final class WarningEventWriter implements Runnable {
         return Optional.ofNullable(lastError);
     }
 
+    ControlLoop loop() {
+        // The pauses are long, because Events also fail briefly while a namespace is being deleted.
+        return ControlLoop.periodic(
+                this, clock, Backoff.between(Duration.ofSeconds(8), Duration.ofMinutes(1)));
+    }
+
     @Override
-    public void run() {
-        try {
-            while (true) {
-                clock.sleep(backoff.pause());
-                try {
-                    record(nextBatch());
-                    backoff = backoff.reset();
-                    lastError = null;
-                } catch (IOException | RuntimeException failed) {
-                    backoff = backoff.doubled();
-                    if (backoff.pause().compareTo(REPORT_ERRORS_AFTER) >= 0) {
-                        lastError =
-                                "failed to record Events on the API server of %s: %s"
-                                        .formatted(
-                                                access,
-                                                KubeApiConnectionConfig.describe(
-                                                        failed, KubeApiConnectionConfig.RBAC_FIX));
-                    }
-                }
-            }
-        } catch (InterruptedException _) {
-            // The status writer was closed.
-        }
+    public boolean isLeader() {
+        return intent.get() != null;
     }
 
-    private List<DueEvent> nextBatch() {
+    @Override
+    public Duration reconcile(boolean notified) throws IOException {
         var current = intent.get();
-        return current == null
-                ? List.of()
-                : schedule.nextBatch(
-                        objects,
-                        new AcceptedConditions(current).ofObjectsWithoutStatus(),
-                        clock.instant());
-    }
-
-    private void record(List<DueEvent> batch) throws IOException {
-        if (batch.isEmpty()) {
-            return;
+        if (current == null) {
+            return BATCH_INTERVAL;
         }
-        try (var api = new KubeStatusClient(access)) {
-            for (var event : batch) {
+        var conditions = new AcceptedConditions(current).ofObjectsWithoutStatus();
+        try (var api = new ObjectApplier(access)) {
+            for (var event : schedule.nextBatch(objects, conditions, clock.instant())) {
                 var now = clock.instant();
                 try {
-                    api.recordEvent(
-                            event.object(),
-                            event.condition(),
-                            Instant.now().truncatedTo(ChronoUnit.SECONDS));
+                    ConditionWriter.recordEvent(api, event.object(), event.condition());
                 } catch (RuntimeException failed) {
                     schedule.onFailed(event, now);
                     throw failed;
@@ -112,5 +80,18 @@ final class WarningEventWriter implements Runnable {
                 schedule.onRecorded(event, now);
             }
         }
+        return BATCH_INTERVAL;
+    }
+
+    @Override
+    public void reportFailure(@Nullable Throwable failure) {
+        lastError =
+                failure == null
+                        ? null
+                        : "failed to record Events on the API server of %s: %s"
+                                .formatted(
+                                        access,
+                                        KubeApiConnectionConfig.describe(
+                                                failure, KubeApiConnectionConfig.RBAC_FIX));
     }
 }

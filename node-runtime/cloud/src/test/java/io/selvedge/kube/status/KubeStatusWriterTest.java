@@ -10,6 +10,7 @@ import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.kube.control.LoopClock;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -37,7 +38,7 @@ class KubeStatusWriterTest {
                     .getBytes(StandardCharsets.UTF_8);
 
     private final Set<String> requestedPaths = ConcurrentHashMap.newKeySet();
-    private final StatusClock clock = new FastForwardClock();
+    private final LoopClock clock = new FastForwardClock();
     private final HttpServer server;
     @TempDir private Path directory = Path.of("");
     private KubeStatusWriter status;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.kube.status;
+package io.selvedge.kube.control;
 
 import io.selvedge.node.status.MonotonicClock;
 import java.time.Duration;
@@ -9,10 +9,10 @@ import java.time.InstantSource;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/** The monotonic clock on which the writers of status and Events measure and wait for delays. */
-public interface StatusClock extends InstantSource {
-    StatusClock SYSTEM =
-            new StatusClock() {
+/** The monotonic clock on which a {@link ControlLoop} and its task measure and wait for delays. */
+public interface LoopClock extends InstantSource {
+    LoopClock SYSTEM =
+            new LoopClock() {
                 @Override
                 public Instant instant() {
                     return MonotonicClock.CLOCK.instant();

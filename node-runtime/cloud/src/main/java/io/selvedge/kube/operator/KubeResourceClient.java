@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.kube.resource;
+package io.selvedge.kube.operator;
 
 import static io.selvedge.kube.model.ManagedResourceKind.MANAGER;
 
@@ -22,6 +22,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A Kubernetes client that lists, writes and watches the operator's objects. All calls block and
@@ -29,6 +31,7 @@ import java.util.function.Consumer;
  */
 public final class KubeResourceClient implements AutoCloseable {
 
+    private static final Logger LOG = LoggerFactory.getLogger(KubeResourceClient.class);
     private static final long PAGE_SIZE = 100;
 
     private final KubeApiClient client;
@@ -79,6 +82,7 @@ public final class KubeResourceClient implements AutoCloseable {
                 var policy = kind == ManagedResourceKind.DAEMON_SET ? "Orphan" : "Background";
                 var body = Map.of("preconditions", Map.of("uid", uid), "propagationPolicy", policy);
                 var _ = client.fabric8().raw(KubeApiClient.path(kind) + "/" + name, "DELETE", body);
+                LOG.info("deleted {} {}", kind.kindName(), name);
             }
             case KubeWriteRequest.AnnotateNode(var name, var uid, var key, var value) -> {
                 // The status subresource also accepts annotations, so the operator needs no

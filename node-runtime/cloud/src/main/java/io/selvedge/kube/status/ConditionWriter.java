@@ -3,50 +3,38 @@
 package io.selvedge.kube.status;
 
 import io.fabric8.kubernetes.api.model.EventBuilder;
-import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.selvedge.kube.client.KubeApiClient;
-import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.kube.control.ObjectApplier;
 import io.selvedge.kube.status.StatusCondition.Status;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.util.Map;
+import java.time.temporal.ChronoUnit;
 import java.util.Objects;
 import java.util.UUID;
 
-/**
- * Writes object status and Events to the Kubernetes API server. Uses server-side apply, so status
- * fields owned by other managers are preserved.
- */
-final class KubeStatusClient implements AutoCloseable {
+/** Writes conditions to the status of an object, and records them as Events. */
+final class ConditionWriter {
     private static final String MANAGER = "selvedge";
 
     /** The namespace in which Kubernetes stores the Events of cluster-scoped objects. */
     private static final String EVENT_NAMESPACE = "default";
 
-    private final KubeApiClient client;
-
-    KubeStatusClient(KubeApiConnectionConfig access) throws IOException {
-        client = new KubeApiClient(access);
-    }
+    private ConditionWriter() {}
 
     /** Applies the object's conditions to its status subresource. */
-    void write(ObservedKubeObject object) {
-        var metadata =
-                new ObjectMetaBuilder()
-                        .withNamespace(object.namespace())
-                        .withName(object.simpleName())
-                        .build();
-        client.applyStatus(object.kind(), MANAGER, metadata, Map.of("status", object.status()));
+    static void writeStatus(ObjectApplier api, ObservedKubeObject object) throws IOException {
+        api.applyStatus(object.kind(), MANAGER, object.name(), null, object.status());
     }
 
     /**
      * Records an Event for a condition. Repeating the same condition updates the timestamps of the
      * existing Event.
      */
-    void recordEvent(ObservedKubeObject object, StatusCondition condition, Instant date) {
+    static void recordEvent(ObjectApplier api, ObservedKubeObject object, StatusCondition condition)
+            throws IOException {
         var identity = object.uid() + condition.reason() + condition.message();
-        var time = date.toString();
+        var time = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
         var namespace = Objects.requireNonNullElse(object.namespace(), EVENT_NAMESPACE);
         var event =
                 new EventBuilder()
@@ -80,12 +68,7 @@ final class KubeStatusClient implements AutoCloseable {
                         .withComponent(MANAGER)
                         .endSource()
                         .build();
-        var events = client.fabric8().v1().events().inNamespace(namespace);
+        var events = api.client().fabric8().v1().events().inNamespace(namespace);
         var _ = events.resource(event).patch(KubeApiClient.applyAs(MANAGER));
-    }
-
-    @Override
-    public void close() {
-        client.close();
     }
 }

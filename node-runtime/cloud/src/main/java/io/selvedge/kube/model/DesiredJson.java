@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.kube.imports;
+package io.selvedge.kube.model;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -10,19 +10,37 @@ import java.util.stream.IntStream;
  * Compares and combines a live Kubernetes object with its desired fields. A desired field whose
  * value is null must be absent.
  */
-final class DesiredJson {
+public final class DesiredJson {
     private DesiredJson() {}
 
     /**
      * Returns whether an object has all desired values. Lists must have exactly the desired items.
      */
-    static boolean matches(JsonNode existing, JsonNode target) {
+    public static boolean matches(JsonNode existing, JsonNode target) {
+        return matches(existing, target, false);
+    }
+
+    /**
+     * Returns whether an object has all desired values.
+     *
+     * @param allowsOtherItems whether lists may have further items and another order
+     */
+    static boolean matches(JsonNode existing, JsonNode target, boolean allowsOtherItems) {
         if (target.isNull()) {
             return existing.isMissingNode() || existing.isNull();
         }
         if (target.isObject()) {
             return target.properties().stream()
-                    .allMatch(field -> matches(existing.path(field.getKey()), field.getValue()));
+                    .allMatch(field ->
+                            matches(
+                                    existing.path(field.getKey()),
+                                    field.getValue(),
+                                    allowsOtherItems));
+        }
+        if (target.isArray() && allowsOtherItems) {
+            return target.valueStream()
+                    .allMatch(item ->
+                            existing.valueStream().anyMatch(other -> matches(other, item, true)));
         }
         if (target.isArray()) {
             return existing.size() == target.size()
@@ -33,7 +51,7 @@ final class DesiredJson {
     }
 
     /** Copies the desired values into an object, and preserves fields such as the ClusterIP. */
-    static ObjectNode overlay(ObjectNode object, JsonNode target) {
+    public static ObjectNode overlay(ObjectNode object, JsonNode target) {
         for (var field : target.properties()) {
             var name = field.getKey();
             var value = field.getValue();
