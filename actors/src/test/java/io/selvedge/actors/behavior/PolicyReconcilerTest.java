@@ -345,7 +345,6 @@ class PolicyReconcilerTest {
                         "+enforcement");
     }
 
-    /** A release without network policies never reads the events of the entities for them. */
     @Test
     void changesNoOtherEntity() throws Exception {
         apply(PolicyIntent.DISABLED);

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param manifests the lab's manifests, which are the same for every build
  */
 record FootprintBenchmark(Path manifests, ProgressPrinter progress) implements Benchmark {
-    private static final String TUNNELS_ONLY = "--tunnels-only";
+
     private static final Duration SETTLE_TIME = Duration.ofMinutes(1);
 
     /**
@@ -36,12 +36,7 @@ record FootprintBenchmark(Path manifests, ProgressPrinter progress) implements B
     @Override
     public List<Measurement> measure(GitCheckout build) {
         try {
-            // The command must return when the nodes are healthy, which older builds always do.
-            if (build.selvedge("lab", "up", "--help").contains(TUNNELS_ONLY)) {
-                build.lab("up", "-f", manifests.toString(), TUNNELS_ONLY);
-            } else {
-                build.lab("up", "-f", manifests.toString());
-            }
+            build.lab("up", "-f", manifests.toString(), "--tunnels-only");
             var cpuTimesWhenHealthy = NetnsProcesses.cpuTimes();
             var edge = edge(build.lab("status", "-o", "json"));
             var network = build.lab("exec", edge, "--", "readlink", "/proc/self/ns/net").strip();

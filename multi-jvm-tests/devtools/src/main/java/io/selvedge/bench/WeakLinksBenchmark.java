@@ -72,7 +72,7 @@ record WeakLinksBenchmark(Path manifests, Duration perProfile, int times, Progre
         return results;
     }
 
-    /** Runs the example without its link profile, which earlier builds reject. */
+    /** Runs the example without its link profile. */
     private <T> T inLab(GitCheckout build, boolean oneTunnel, Function<WeakLinksExample, T> task) {
         try {
             var directory = Files.createTempDirectory("selvedge-weak-links-");

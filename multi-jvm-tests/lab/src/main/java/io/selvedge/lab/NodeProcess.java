@@ -136,8 +136,7 @@ public final class NodeProcess {
         try {
             var command =
                     List.of(Files.readString(Path.of("/proc/" + pid + "/cmdline")).split("\0", -1));
-            // Identify the node JVM by its arguments. The main class cannot be used, because
-            // benchmarks also run older builds in which it has another name.
+            // Identify the node JVM by its arguments.
             int at = Collections.indexOfSubList(command, List.of("node", "--config"));
             return command.getFirst().endsWith("/java")
                     && at > 0
