@@ -121,7 +121,7 @@ public sealed interface FilterResource extends HostResource {
 
         @Override
         public String key() {
-            return "skeleton tunnel %s local %s control %d gateway %d cluster %d api %d"
+            return "static rules tunnel %s local %s control %d gateway %d cluster %d api %d"
                             .formatted(
                                     String.join(",", tunnelDevices),
                                     String.join(",", localDevices),

@@ -78,7 +78,8 @@ class ClusterSetPlannerTest {
             var after = MEMBER.plan(node, MEMBER.joined());
 
             assertThat(after.ip()).containsAllEntriesOf(before.ip());
-            assertThat(after.filter()).containsAllEntriesOf(before.filter().headMap("skeleton "));
+            assertThat(after.filter())
+                    .containsAllEntriesOf(before.filter().headMap("static rules "));
         }
     }
 

@@ -276,11 +276,11 @@ class IncrementalPlannerProperties {
     }
 
     private static List<Integer> exemptNodes(Plan plan) {
-        var skeleton =
+        var fixed =
                 (FilterResource.FixedRules)
-                        plan.filter().tailMap("skeleton").firstEntry().getValue().resource();
+                        plan.filter().tailMap("static rules").firstEntry().getValue().resource();
         return IntStream.range(0, NODES)
-                .filter(node -> skeleton.rateLimitExempt().contains(Fabrics.fabricAddress(node)))
+                .filter(node -> fixed.rateLimitExempt().contains(Fabrics.fabricAddress(node)))
                 .boxed()
                 .toList();
     }

@@ -87,19 +87,19 @@ public record ServiceRulesNodeConfig(
             IkeWorkerDaemon.ALL.forEach(worker -> ports.add(worker.port()));
         }
         plan.resources(FilterResource.ServiceCidr.class).forEach(each -> ranges.add(each.cidr()));
-        for (var skeleton : plan.resources(FilterResource.FixedRules.class)) {
-            tunnels.addAll(skeleton.tunnelDevices());
-            if (skeleton.overlay()) {
+        for (var fixed : plan.resources(FilterResource.FixedRules.class)) {
+            tunnels.addAll(fixed.tunnelDevices());
+            if (fixed.overlay()) {
                 tunnels.add(HostNetworkSettings.OVERLAY_DEVICE);
                 ports.add(HostNetworkSettings.OVERLAY_PORT);
-                ownCluster.addAll(skeleton.protectedCidrs());
+                ownCluster.addAll(fixed.protectedCidrs());
             }
             ports.addAll(
                     List.of(
-                            skeleton.controlPort(),
-                            skeleton.gatewayPort(),
-                            skeleton.clusterPort(),
-                            skeleton.apiPort()));
+                            fixed.controlPort(),
+                            fixed.gatewayPort(),
+                            fixed.clusterPort(),
+                            fixed.apiPort()));
         }
         return new ServiceRulesNodeConfig(
                 ranges, conflist.podCidrs(), tunnels, conflist.bridge(), ports, ownCluster);

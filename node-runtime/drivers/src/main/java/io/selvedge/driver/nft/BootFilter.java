@@ -70,10 +70,10 @@ public record BootFilter(String script) implements HostResource {
         var resources = inputs.stream().map(PlannedResource::resource).toList();
         var boot = new TreeMap<String, PlannedResource<BootFilter>>();
         for (var planned : inputs) {
-            if (planned.resource() instanceof FixedRules skeleton) {
+            if (planned.resource() instanceof FixedRules fixed) {
                 // The overlay does not exist at boot, and the host's nft may be too old for its
                 // sets.
-                var atBoot = skeleton.overlay() ? skeleton.inClusterSet(false, null) : skeleton;
+                var atBoot = fixed.overlay() ? fixed.inClusterSet(false, null) : fixed;
                 var rules = new BootFilter(FilterTable.of(atBoot, resources).replacementScript());
                 var reason =
                         new PlanReason(

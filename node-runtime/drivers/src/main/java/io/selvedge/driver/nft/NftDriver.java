@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * may be read from any thread.
  */
 public final class NftDriver implements Driver<FilterResource>, DropCounters {
-    /** Stands for rules or elements that only a rewrite of the table can remove. */
+    /** Represents rules or elements that only a rewrite of the table can remove. */
     static final HostResource UNKNOWN_RULES = new OpaqueResource("unknown filter rules");
 
     private final CommandRunner commands;
