@@ -61,13 +61,6 @@ public final class TrustedServices {
         this.backends = backends;
     }
 
-    /** Returns a snapshot of service parts that have no record yet, by part name. */
-    public static TrustedServices ofParts(Map<String, ServiceSpec> parts) {
-        var builder = NONE.toBuilder();
-        parts.forEach(builder::put);
-        return builder.build();
-    }
-
     /**
      * A trusted service with the pods and ports from all its parts.
      *

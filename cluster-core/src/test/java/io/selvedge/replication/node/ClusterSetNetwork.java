@@ -116,13 +116,7 @@ final class ClusterSetNetwork {
         }
 
         List<ReplicaEffect> export(ServiceSpec... services) {
-            return on(
-                    new ReplicaInput.ExportsChanged(
-                            TrustedServices.ofParts(
-                                    Stream.of(services)
-                                            .collect(
-                                                    Collectors.toMap(
-                                                            ServiceSpec::id, each -> each)))));
+            return on(new ReplicaInput.ExportsChanged(trusted(services)));
         }
 
         /** Returns the names of the Services that this node trusts to be exported by a cluster. */
@@ -307,5 +301,11 @@ final class ClusterSetNetwork {
                 && remote != null
                 && remote.profile() != null
                 && from.planned.arePeers(from.cluster.name(), to.cluster.name());
+    }
+
+    private static TrustedServices trusted(ServiceSpec... services) {
+        var builder = TrustedServices.NONE.toBuilder();
+        Stream.of(services).forEach(service -> builder.put(service.id(), service));
+        return builder.build();
     }
 }

@@ -20,11 +20,6 @@ public final class ConfirmationPrompt {
         return console != null && console.isTerminal();
     }
 
-    /** Returns whether the user confirmed in advance with {@code --yes}. */
-    public boolean isConfirmed() {
-        return yes;
-    }
-
     /**
      * Asks for confirmation on the terminal, unless {@code --yes} was given.
      *

@@ -108,14 +108,6 @@ public final class KubernetesOptions {
         return arguments("--context");
     }
 
-    /** Returns the start of a kubectl command for Selvedge's namespace in the same cluster. */
-    List<String> kubectl() {
-        var words = new ArrayList<>(arguments());
-        words.addFirst("kubectl");
-        words.addAll(List.of("-n", AgentPods.NAMESPACE));
-        return words;
-    }
-
     /** Returns the names of all contexts, or an empty list if the kubeconfig cannot be read. */
     public List<String> contextNames() {
         try {
