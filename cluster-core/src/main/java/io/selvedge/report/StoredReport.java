@@ -55,9 +55,9 @@ record StoredReport(long first, TimestampedReport timestamped, int size) {
     }
 
     boolean canMergeWith(StoredReport next) {
-        return timestamped.report() instanceof Gap(var why, _, _)
-                && next.timestamped.report() instanceof Gap(var other, _, _)
-                && why == other;
+        return timestamped.report() instanceof Gap gap
+                && next.timestamped.report() instanceof Gap other
+                && gap.reason() == other.reason();
     }
 
     /**

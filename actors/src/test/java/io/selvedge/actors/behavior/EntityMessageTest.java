@@ -10,6 +10,8 @@ import akka.serialization.Serializers;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.behavior.EntityMessage.CommandRequest;
 import io.selvedge.actors.behavior.EntityMessage.Outcome;
+import io.selvedge.actors.behavior.EntityMessage.QueryReply;
+import io.selvedge.actors.behavior.EntityMessage.QueryRequest;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.ReportOrigin;
@@ -18,9 +20,15 @@ import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
+import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.IntentVersion;
+import io.selvedge.actors.entity.PublishedRecords;
+import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.entity.ReportId;
+import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.fabric.KeyOwnerIndex;
 import io.selvedge.actors.policy.PolicyCommand;
+import io.selvedge.actors.policy.PolicyDigests;
 import io.selvedge.actors.serialization.EventExamples;
 import io.selvedge.actors.serialization.JournalJacksonModule;
 import io.selvedge.actors.sharding.AuthoritySharding;
@@ -38,9 +46,12 @@ import io.selvedge.wire.ReportMessage.Hello;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -89,6 +100,27 @@ class EntityMessageTest {
                                         PathKind.LAN,
                                         ReportCause.of("a rule"),
                                         origin))));
+    }
+
+    @Test
+    void roundTripsQueriesAndTheirResults() {
+        var replyTo = KIT.<QueryReply>createTestProbe().ref();
+        var results =
+                Map.<EntityQuery<?>, QueryResult>of(
+                        new PublishedRecords.PageQuery(0),
+                        new PublishedRecords(List.of(), 0),
+                        FabricMemberIndex.PageQuery.FIRST,
+                        FabricMemberIndex.EMPTY,
+                        new KeyOwnerIndex.Of(new TreeSet<>()),
+                        new KeyOwnerIndex(new TreeMap<>()),
+                        PolicyDigests.PageQuery.EMPTY_PAGE,
+                        new PolicyDigests(1, 1, new TreeMap<>(Map.of("recovered", Bytes.EMPTY))));
+        results.forEach((query, result) -> {
+            for (var sent : List.of(new QueryRequest(query, replyTo), new QueryReply(result))) {
+                assertThat(KIT.serializationTestKit().verifySerialization(sent, true))
+                        .isEqualTo(sent);
+            }
+        });
     }
 
     static Stream<ReportAck> receipts() {

@@ -48,7 +48,7 @@ final class PingService {
 
     private record CheckKey(Subject from, IpAddress target) {}
 
-    /** The reply to an {@link Echo}. A negative time stands for a lost request. */
+    /** The reply to an {@link Echo}. A negative time means a lost request. */
     record EchoReply(List<Double> milliseconds) {}
 
     /** The reply to a {@link PeerRequest.Connect}. */
