@@ -252,7 +252,7 @@ class InstallCommandsIT {
                     "app.kubernetes.io/component=cloud",
                     "initContainerStatuses: [{ name: strongswan, state: { waiting: { reason: ErrImagePull } } }]");
             second.awaitMessage("on cloud1 cannot pull registry.example/selvedge-strongswan");
-            becomeHealthy(second, "all pods are up to date");
+            becomeHealthy(second, "COMPLETE", "all pods are up to date");
             assertThat(second.expect(0).out().toString())
                     .contains("1 of 1 nodes are healthy", keys.toString(), "cloud2, edge1");
 
@@ -292,6 +292,7 @@ class InstallCommandsIT {
             second.awaitMessage("waiting for the operator");
             becomeHealthy(
                     second,
+                    "DEFERRED",
                     "rolling update paused until the offline nodes reconnect; these nodes are updated then: edge1");
             assertThat(second.expect(0).out().toString()).contains("updated then: edge1");
             assertThat(kubectl("get", "fabric/beijing", "-o", "jsonpath={.spec}"))
@@ -423,7 +424,8 @@ class InstallCommandsIT {
                     .text();
         }
 
-        private void becomeHealthy(Invocation command, String state) throws IOException {
+        private void becomeHealthy(Invocation command, String phase, String state)
+                throws IOException {
             setStatus(
                     command,
                     "app.kubernetes.io/component=cloud",
@@ -446,9 +448,9 @@ class InstallCommandsIT {
                     apiVersion: v1
                     kind: ConfigMap
                     metadata: { name: operator, namespace: selvedge }
-                    data: { observed: %s, state: "%s" }
+                    data: { observed: %s, phase: %s, state: "%s" }
                     """
-                            .formatted(generations.replace(' ', '/'), state));
+                            .formatted(generations.replace(' ', '/'), phase, state));
         }
 
         private void setStatus(Invocation command, String selector, String fields)

@@ -8,8 +8,6 @@ import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.cli.kube.AgentPods;
 import io.selvedge.cli.kube.ClusterArguments;
 import io.selvedge.cli.kube.ForwardedCommand;
-import io.selvedge.cli.kube.HintRewriter;
-import io.selvedge.cli.node.NodeMain;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.DryRunOption;
@@ -24,9 +22,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintWriter;
 import java.nio.charset.Charset;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -71,7 +67,7 @@ final class ClusterRouter {
 
     /** Runs the command and returns its exit code. */
     int execute() {
-        root.setErr(writer(hints(err, false))).setOut(writer(out));
+        root.setErr(writer(err)).setOut(writer(out));
         // Checked before parsing, because users pass the arguments of kubectl.
         if (command.userObject() instanceof AbstractRolloutCommand
                 && given.words().stream().noneMatch(word -> word.matches("-h|--help"))) {
@@ -129,12 +125,9 @@ final class ClusterRouter {
                 return local.execute(call);
             }
         }
-        boolean text =
-                !parsed.hasMatchedOption("--dot")
-                        && !String.valueOf(parsed.<Object>matchedOptionValue("--output", "text"))
-                                .matches("json|yaml");
+
         if (runsOnWorkstation()) {
-            root.setOut(writer(text ? hints(out, false) : out));
+
             return local.execute(call);
         }
         if (name.matches(node == null ? "join|node( .*)?" : "node")) {
@@ -150,15 +143,13 @@ final class ClusterRouter {
         if (!needsNode && !(node != null && name.matches("version|join|node .*"))) {
             return local.execute(call);
         }
-        return runInCluster(call, name, text);
+        return runInCluster(call, name);
     }
 
-    private int runInCluster(ParseResult call, String name, boolean text)
+    private int runInCluster(ParseResult call, String name)
             throws IOException, InterruptedException {
         var parsed = call.asCommandLineList().getLast().getParseResult();
-        try (var client = given.cluster().connect();
-                var podOut = hints(out, true);
-                var podErr = hints(err, true)) {
+        try (var client = given.cluster().connect()) {
             var pods = new AgentPods(client);
             var forwarded = ForwardedCommand.of(call, in);
             var namespace = client.fabric8().getNamespace();
@@ -177,7 +168,7 @@ final class ClusterRouter {
                     name.equals("cluster invite") && !dryRun ? createCluster(client, parsed) : null;
             int code = ExitCode.FAILED.code();
             try {
-                code = forwarded.run(pods, pod, text ? podOut : out, podErr);
+                code = forwarded.run(pods, pod, out, err);
                 return code;
             } finally {
                 if (invited != null && code != 0) {
@@ -231,22 +222,6 @@ final class ClusterRouter {
         var _ = client.send("POST", path, cluster);
         root.getErr().println("created the Cluster object " + name);
         return path + "/" + name;
-    }
-
-    private HintRewriter hints(OutputStream to, boolean fromPod) {
-        return new HintRewriter(to, this::optionsForHint, fromPod);
-    }
-
-    private Optional<List<String>> optionsForHint(String name) {
-        if (Selvedge.HOST_COMMANDS.contains(name) || !Selvedge.isCommand(name)) {
-            return Optional.empty();
-        }
-        var options = new ArrayList<>(given.cluster().arguments());
-        var node = given.value("--node");
-        if (node != null && NodeMain.isNodeCommand(name)) {
-            options.addAll(List.of("--node", node));
-        }
-        return Optional.of(options);
     }
 
     private static PrintWriter writer(OutputStream to) {

@@ -133,12 +133,6 @@ public final class Selvedge {
         return "kubectl-selvedge".equals(System.getProperty("selvedge.program"));
     }
 
-    static boolean isCommand(String name) {
-        return COMMAND_NAMES.contains(name)
-                || CLUSTER_COMMANDS.contains(name)
-                || NodeMain.isNodeCommand(name);
-    }
-
     /**
      * Builds the picocli command tree. If {@code args} start with a subcommand's name, only that
      * subcommand is created, which saves startup time.

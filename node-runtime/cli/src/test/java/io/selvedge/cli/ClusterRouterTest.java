@@ -230,27 +230,6 @@ class ClusterRouterTest {
     }
 
     @Test
-    void makesSuggestedCommandsValidOnTheWorkstation() throws IOException {
-        program(
-                "selvedge",
-                """
-                cat <<END
-                see 'selvedge status' or run: selvedge get nodes > file
-                run 'selvedge doctor' on edge2, and on the host: selvedge cluster list
-                run: selvedge join INVITATION
-                END\
-                """);
-        assertThat(run("--node edge1 doctor").out().replace(kubeconfig.toString(), "K"))
-                .isEqualTo(
-                        """
-                        see 'selvedge --kubeconfig K --node edge1 status' or run: selvedge --kubeconfig K get nodes > file
-                        run 'selvedge doctor' on edge2, and on the host: selvedge cluster list
-                        run: selvedge join INVITATION
-                        """);
-        assertThat(run("doctor -o json").out()).doesNotContain("--kubeconfig");
-    }
-
-    @Test
     void answersHelpAndMistakesWithoutTheCluster() {
         assertThat(run("status --help").out()).contains("Usage: selvedge status", "--context");
         assertThat(run("stauts").err()).contains("did you mean status?");
@@ -344,7 +323,7 @@ class ClusterRouterTest {
                 "DaemonSet",
                 "{'metadata': {'name': 'cloud', 'generation': 5}, 'spec': {'template': {'metadata': {'annotations': {'selvedge.io/hash': '2'}}}}}");
         var state =
-                "{'metadata': {'name': 'operator'}, 'data': {'observed': '%s', 'state': 'all pods are up to date', 'notes': 'note'}}";
+                "{'metadata': {'name': 'operator'}, 'data': {'observed': '%s', 'phase': 'COMPLETE', 'state': 'all pods are up to date', 'notes': 'note'}}";
         objects("GET .*=operator", "ConfigMap", state.formatted("1/5"));
         assertFails("rollout 0", 1, "stalled: waiting for the operator");
         objects("GET .*=operator", "ConfigMap", state.formatted("2/5"));

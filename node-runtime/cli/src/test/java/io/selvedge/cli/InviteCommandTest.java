@@ -166,7 +166,7 @@ class InviteCommandTest {
         assertThat(run(ExitCode.USAGE, "revoke cloud1 --config %s/node.conf"))
                 .contains("First restore a backup of the authority");
         assertThat(run(ExitCode.NOT_FOUND, "revoke edge77 --config %s/node.conf"))
-                .contains("run 'selvedge get enrollments --config ");
+                .contains("run 'selvedge get enrollments'");
         assertThat(run(ExitCode.USAGE, "invite edge1 --valid soon --config %s/node.conf"))
                 .contains("use a value such as 30m, 12h or 2d");
         assertThat(run(ExitCode.USAGE, "join selvedge-join-YXNr --folder %s/edge1"))

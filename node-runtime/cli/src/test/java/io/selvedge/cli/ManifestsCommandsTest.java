@@ -142,7 +142,7 @@ class ManifestsCommandsTest {
         assertThat(out.toString())
                 .startsWith(
                         "1 tunnel removed, 1 tunnel changed, 2 firewall rules removed; applied on all 4 affected nodes\n")
-                .contains(": selvedge get --config " + demo.config());
+                .contains(": selvedge get");
 
         var file = demo.manifests().resolve("communities.yaml");
         assertThat(run("delete", "communities.yaml", "--dry-run=client")).as("%s", err).isZero();

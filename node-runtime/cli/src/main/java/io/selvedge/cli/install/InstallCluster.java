@@ -25,7 +25,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
@@ -269,22 +268,5 @@ record InstallCluster(KubeApiClient client) {
 
     private interface UnaryWrite {
         GenericKubernetesResource send(Resource<GenericKubernetesResource> resource);
-    }
-
-    /** Returns the last line that a Selvedge pod has logged, or an empty string. */
-    String lastLogLine(String pod) {
-        try {
-            return Objects.requireNonNullElse(
-                            client.fabric8()
-                                    .raw(
-                                            NAMESPACED
-                                                    + "pods/"
-                                                    + pod
-                                                    + "/log?container=node&tailLines=1"),
-                            "")
-                    .strip();
-        } catch (KubernetesClientException _) {
-            return "";
-        }
     }
 }

@@ -192,6 +192,8 @@ public final class InstallCommand implements Callable<Integer> {
                 requireNoUnfinishedPurge(session.cluster(), facts);
             }
             var keys = prepareKeys(session, facts, plan);
+            boolean withoutKeys =
+                    keys == null && session.cluster().get(FabricKeys.SECRET_PATH).isMissingNode();
             prepareCluster(
                     session, facts, plan, willPatch ? checks.conflictingDaemonSets() : List.of());
             deliverKeys(session.cluster(), facts, plan, keys);
@@ -207,7 +209,7 @@ public final class InstallCommand implements Callable<Integer> {
                 secret.putObject("stringData").put("token", clusterToken.text());
                 session.cluster().apply(secret);
             }
-            finish(session, facts, plan, keys);
+            finish(session, facts, plan, keys, withoutKeys);
         }
         return ExitCode.DONE.code();
     }
@@ -441,20 +443,27 @@ public final class InstallCommand implements Callable<Integer> {
     }
 
     private void finish(
-            ReleaseSession session, ClusterFacts facts, InstallPlan plan, @Nullable FabricKeys keys)
+            ReleaseSession session,
+            ClusterFacts facts,
+            InstallPlan plan,
+            @Nullable FabricKeys keys,
+            boolean withoutKeys)
             throws IOException, InterruptedException {
         var state = "the nodes are starting";
         var next = new ArrayList<String>();
         boolean areKeysUsed = true;
         if (!options.noWait) {
-            var progress = session.awaitHealthy();
+            var progress = session.awaitHealthy(withoutKeys);
             state = progress.summary();
             next.addAll(progress.notes());
             // A host can retain an authority from an installation that left no trace in the
             // cluster.
             if (keys != null
-                    && next.removeIf(
-                            note -> note.startsWith("the Secret 'authority' is ignored"))) {
+                    && next.remove(
+                            session.cluster()
+                                    .get(InstallCluster.NAMESPACED + "configmaps/operator")
+                                    .at("/data/ignoredSecret")
+                                    .asText())) {
                 areKeysUsed = false;
                 session.cluster().delete(FabricKeys.SECRET_PATH);
                 session.cluster().apply(FabricKeys.record(plan.name(), plan.authorityNode(), ""));

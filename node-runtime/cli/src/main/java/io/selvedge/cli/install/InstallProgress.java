@@ -7,7 +7,7 @@ import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.model.AgentPod;
-import io.selvedge.kube.model.AgentRollingUpdate;
+import io.selvedge.kube.model.AgentRollingUpdate.RolloutPhase;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -63,8 +63,8 @@ record InstallProgress(
         String step;
         if (!facts.hasFabricRun()) {
             step = "waiting for the authority to start";
-        } else if (!AgentRollingUpdate.isSettled(rollout)) {
-            step = rollout;
+        } else if (rollout.phase() == RolloutPhase.UPDATING) {
+            step = rollout.message();
         } else if (!waiting.isEmpty() || healthy == 0) {
             step = count + "; waiting for " + ClusterFacts.summarize(waiting);
         } else if (excluded.isEmpty() && !ClusterFacts.isTrue(fabric, "Ready")) {
@@ -75,8 +75,8 @@ record InstallProgress(
         } else if (isJoining(fabric)) {
             step = "waiting to join the host cluster; " + message(fabric, "Joined");
         } else {
-            if (AgentRollingUpdate.isDeferred(rollout)) {
-                notes.addFirst(rollout);
+            if (rollout.phase() == RolloutPhase.DEFERRED) {
+                notes.addFirst(rollout.message());
             }
             return new InstallProgress(true, count, List.of(), notes);
         }
@@ -86,16 +86,20 @@ record InstallProgress(
         return new InstallProgress(false, step, obstacles, notes);
     }
 
+    record RolloutState(RolloutPhase phase, String message) {}
+
     /** Returns the state of the rolling update, or the reason why the operator reports none. */
-    static String rolloutState(ClusterFacts facts) {
+    static RolloutState rolloutState(ClusterFacts facts) {
         for (var object : facts.all("Pod")) {
             var pod = AgentPod.of(object);
             if (pod.component().equals("cloud")
                     && pod.phase() == AgentPod.Phase.WAITING
                     && !pod.failure().isEmpty()
                     && !PreflightChecks.isOffline(facts.named("Node", pod.node()))) {
-                return "the authority's pod is not running; %s: see 'kubectl -n selvedge logs %s'"
-                        .formatted(pod.failure(), pod.name());
+                return new RolloutState(
+                        RolloutPhase.UPDATING,
+                        "the authority's pod is not running; %s: see 'kubectl -n selvedge logs %s'"
+                                .formatted(pod.failure(), pod.name()));
             }
         }
         var operator = facts.named("ConfigMap", "operator").path("data");
@@ -104,8 +108,11 @@ record InstallProgress(
                         + "/"
                         + facts.named("DaemonSet", "cloud").at("/metadata/generation").asLong();
         return operator.path("observed").asText().equals(generations)
-                ? operator.path("state").asText()
-                : "waiting for the operator to observe the release";
+                ? new RolloutState(
+                        RolloutPhase.valueOf(operator.path("phase").asText("UPDATING")),
+                        operator.path("state").asText())
+                : new RolloutState(
+                        RolloutPhase.UPDATING, "waiting for the operator to observe the release");
     }
 
     static List<String> operatorNotes(ClusterFacts facts) {

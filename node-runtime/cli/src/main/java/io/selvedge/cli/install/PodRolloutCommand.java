@@ -8,7 +8,7 @@ import io.selvedge.cli.kube.ProgressPoller;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.kube.model.AgentRollingUpdate;
+import io.selvedge.kube.model.AgentRollingUpdate.RolloutPhase;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -51,8 +51,9 @@ public final class PodRolloutCommand implements Callable<Integer> {
             while (true) {
                 var facts = installation.readProgress();
                 installation.deleteFailingOutdatedPods(facts, spec.commandLine().getErr()::println);
-                var state = InstallProgress.rolloutState(facts);
-                if (AgentRollingUpdate.isSettled(state)) {
+                var rollout = InstallProgress.rolloutState(facts);
+                var state = rollout.message();
+                if (rollout.phase() != RolloutPhase.UPDATING) {
                     CommandResultPrinter.print(
                             out,
                             state,

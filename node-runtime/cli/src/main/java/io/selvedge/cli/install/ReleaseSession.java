@@ -317,22 +317,23 @@ final class ReleaseSession implements AutoCloseable {
         obstacles.stream().limit(MAX_OBSTACLES).forEach(each -> printOnce("  ! " + each));
     }
 
-    /** Waits until all online nodes are up to date and healthy. */
-    InstallProgress awaitHealthy() throws InterruptedException {
+    /**
+     * Waits until all online nodes are up to date and healthy.
+     *
+     * @param withoutKeys whether the authority got no Secret, so that its host must still have the
+     *     keys
+     */
+    InstallProgress awaitHealthy(boolean withoutKeys) throws InterruptedException {
         return await(() -> {
             var facts = cluster.readProgress();
             cluster.deleteFailingOutdatedPods(facts, this::printOnce);
             var progress = InstallProgress.of(facts);
-            if (!facts.hasFabricRun()
-                    && !cluster.get(FabricKeys.RECORD_PATH).isMissingNode()
-                    && cluster.get(FabricKeys.SECRET_PATH).isMissingNode()) {
+            if (withoutKeys && !facts.hasFabricRun()) {
                 for (var object : facts.all("Pod")) {
                     var pod = AgentPod.of(object);
-                    if (pod.component().equals("cloud")
-                            && pod.phase() == AgentPod.Phase.RUNNING
-                            && cluster.lastLogLine(pod.name()).contains("the authority Secret")) {
+                    if (pod.component().equals("cloud") && pod.phase() == AgentPod.Phase.RUNNING) {
                         var missing =
-                                "%s does not have the authority's keys: pass --keys with their directory, or run 'selvedge uninstall --purge' to start over"
+                                "the authority has not started yet; if %s no longer has its keys, pass --keys with their directory, or run 'selvedge uninstall --purge' to start over"
                                         .formatted(pod.node());
                         return new InstallProgress(
                                 false, progress.summary(), List.of(missing), List.of());

@@ -65,7 +65,7 @@ public final class UpgradeCommand implements Callable<Integer> {
                         "started the upgrade to " + version,
                         "to follow it, run 'selvedge rollout'");
             } else {
-                var progress = session.awaitHealthy();
+                var progress = session.awaitHealthy(false);
                 CommandResultPrinter.print(
                         out,
                         "upgraded Selvedge to %s; %s".formatted(version, progress.summary()),

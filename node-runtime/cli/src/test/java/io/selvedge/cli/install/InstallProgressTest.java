@@ -22,7 +22,7 @@ class InstallProgressTest {
                     .add(
                             "ConfigMap",
                             "operator",
-                            "data: { observed: 2/1, state: all pods are up to date }");
+                            "data: { observed: 2/1, phase: COMPLETE, state: all pods are up to date }");
 
     @Test
     void readyFabricIsNotEnoughWhileANodeOrTheOperatorIsLate() {
@@ -31,7 +31,9 @@ class InstallProgressTest {
         pod("edge1", READY);
         assertThat(progress().isComplete()).isTrue();
         cluster.add(
-                "ConfigMap", "operator", "data: { observed: 1/1, state: all pods are up to date }");
+                "ConfigMap",
+                "operator",
+                "data: { observed: 1/1, phase: COMPLETE, state: all pods are up to date }");
         assertThat(progress().isComplete()).isFalse();
     }
 

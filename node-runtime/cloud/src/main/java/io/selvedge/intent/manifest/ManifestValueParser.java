@@ -104,18 +104,12 @@ public final class ManifestValueParser {
                     "'" + text + "' has a prefix length greater than " + base.bits(),
                     "use a prefix length from 0 to " + base.bits());
         }
-        try {
-            return new ValueWithLocation<>(new Cidr(base, length), literal.location());
-        } catch (IllegalArgumentException hostBits) {
-            String message = String.valueOf(hostBits.getMessage());
-            int semicolon = message.indexOf("; ");
+        var cidr = Cidr.of(base, length);
+        if (!cidr.base().equals(base)) {
             throw new ManifestException(
-                    literal,
-                    message.substring(0, semicolon < 0 ? message.length() : semicolon),
-                    semicolon < 0
-                            ? "use the network address of the prefix"
-                            : message.substring(semicolon + 2));
+                    literal, "'%s/%d' has host bits set".formatted(base, length), "write " + cidr);
         }
+        return new ValueWithLocation<>(cidr, literal.location());
     }
 
     /**

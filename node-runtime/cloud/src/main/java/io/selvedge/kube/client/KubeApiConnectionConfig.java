@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.util.Base64;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
 import org.bouncycastle.openssl.PEMParser;
@@ -132,7 +133,9 @@ public record KubeApiConnectionConfig(@Nullable Path kubeconfig) {
         return switch (failed) {
             case ConnectException _ -> "failed to connect";
             case HttpConnectTimeoutException _ -> "failed to connect: timed out";
-            case CertificateException _ when !message.startsWith(UNTRUSTED_CERTIFICATE) ->
+            case CertificateException _
+                    when Stream.iterate(cause, Objects::nonNull, Throwable::getCause)
+                            .noneMatch(CertificateException.class::isInstance) ->
                     "%s (%s): check the CA in the kubeconfig and the clocks of both hosts"
                             .formatted(UNTRUSTED_CERTIFICATE, message);
             default -> message;

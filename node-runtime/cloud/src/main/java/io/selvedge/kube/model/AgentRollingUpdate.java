@@ -49,13 +49,16 @@ public final class AgentRollingUpdate {
      * The next step of the rolling update.
      *
      * @param message the progress of the update, for display to users
-     * @param inProgress whether the update is still in progress
      */
     record Step(
             Replacement replacement,
             List<KubeWriteRequest> deletions,
             String message,
-            boolean inProgress) {}
+            RolloutPhase phase) {
+        boolean inProgress() {
+            return phase != RolloutPhase.COMPLETE;
+        }
+    }
 
     private final Map<String, NodeFacts> nodes;
     private final List<AgentPod> pods;
@@ -81,19 +84,6 @@ public final class AgentRollingUpdate {
         this.hash = hash;
         this.health = health;
         this.isAnyNodeOffline = !nodes.values().stream().allMatch(NodeFacts::kubeletReachable);
-    }
-
-    /**
-     * Returns whether the state in the operator's ConfigMap shows that no further pod can be
-     * replaced, because all pods are up to date or wait for an offline node.
-     */
-    public static boolean isSettled(String state) {
-        return state.startsWith(UP_TO_DATE) || isDeferred(state);
-    }
-
-    /** Returns whether the state shows that all outdated pods wait for an offline node. */
-    public static boolean isDeferred(String state) {
-        return state.startsWith(DEFERRED);
     }
 
     Step nextStep(Replacement replacement) {
@@ -150,7 +140,7 @@ public final class AgentRollingUpdate {
             return waiting(new Replacement(next.get().node(), next.get().uid()));
         }
         if (outdated.isEmpty()) {
-            return new Step(Replacement.NONE, deletions, UP_TO_DATE, false);
+            return new Step(Replacement.NONE, deletions, UP_TO_DATE, RolloutPhase.COMPLETE);
         }
         boolean noNodeCanTestImage =
                 !isImageTested
@@ -168,7 +158,11 @@ public final class AgentRollingUpdate {
                         : ("rolling update paused: %d agent pods are on unhealthy"
                                         + " nodes (first: %s); run 'selvedge doctor' for details")
                                 .formatted(outdated.size(), unhealthy.getFirst().node());
-        return new Step(Replacement.NONE, deletions, message, true);
+        return new Step(
+                Replacement.NONE,
+                deletions,
+                message,
+                unhealthy.isEmpty() ? RolloutPhase.DEFERRED : RolloutPhase.UPDATING);
     }
 
     /** A peer that misses a poll is not considered offline while all kubelets are reporting. */
@@ -208,7 +202,7 @@ public final class AgentRollingUpdate {
                                 + " healthy; %s; to continue without waiting, run"
                                 + " 'kubectl -n selvedge delete configmap operator'")
                         .formatted(replacement.node(), waitReason(replacement)),
-                true);
+                RolloutPhase.UPDATING);
     }
 
     private String waitReason(Replacement replacement) {
@@ -276,5 +270,13 @@ public final class AgentRollingUpdate {
 
     private NodeFacts nodeOf(AgentPod pod) {
         return Objects.requireNonNull(nodes.get(pod.node()));
+    }
+
+    /** The progress of the update, which the operator stores in its ConfigMap. */
+    public enum RolloutPhase {
+        UPDATING,
+        /** All outdated pods wait for an offline node. */
+        DEFERRED,
+        COMPLETE
     }
 }

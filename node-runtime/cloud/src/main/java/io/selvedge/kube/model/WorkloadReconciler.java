@@ -34,6 +34,9 @@ final class WorkloadReconciler {
 
     private static final int NOTES_MAX = 20;
 
+    private static final String IGNORED_SECRET_NOTE =
+            "the Secret 'authority' is ignored because the connector already has a different authority: delete the Secret, or uninstall with uninstall.authority=true to start over";
+
     /**
      * The maximum number of pods created per reconcile round. It limits memory use, because a round
      * builds all pod objects before it writes them.
@@ -120,7 +123,7 @@ final class WorkloadReconciler {
                                         : "the agent image in the Fabric resource differs"
                                                 + " from the image in the Helm release: change images"
                                                 + " with 'helm upgrade'",
-                                true);
+                                AgentRollingUpdate.RolloutPhase.UPDATING);
         writes.addAll(ObjectDiff.between(ManagedResourceKind.CONFIG_MAP, live, configMaps(step)));
         writes.addAll(sets);
         writes.addAll(step.deletions());
@@ -217,11 +220,10 @@ final class WorkloadReconciler {
             }
         }
         var authoritySecret = live.get(ManagedResourceKind.SECRET, AUTHORITY_SECRET);
-        if (!authoritySecret.isMissingNode() && !isOwnAuthority(authoritySecret)) {
-            notes.add(
-                    "the Secret 'authority' is ignored because the connector"
-                            + " already has a different authority: delete the Secret, or"
-                            + " uninstall with uninstall.authority=true to start over");
+        boolean isSecretIgnored =
+                !authoritySecret.isMissingNode() && !isOwnAuthority(authoritySecret);
+        if (isSecretIgnored) {
+            notes.add(IGNORED_SECRET_NOTE);
         }
         notes.addAll(AgentAnnotationTranslator.ignored("all edges", workloads.arguments()));
         facts.nodes().values().stream()
@@ -242,6 +244,8 @@ final class WorkloadReconciler {
                         workloads.generation() + "/" + cloud.at("/metadata/generation").asLong())
                 .put("node", step.replacement().node())
                 .put("pod", step.replacement().pod())
+                .put("phase", step.phase().name())
+                .put("ignoredSecret", isSecretIgnored ? IGNORED_SECRET_NOTE : "")
                 .put("notes", String.join("\n", notes));
         return maps;
     }

@@ -141,10 +141,9 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
                                         ("edge %s not found: run 'selvedge migrate inspect'"
                                                         + " to list the edges")
                                                 .formatted(node)));
-        for (var difference : edge.differences()) {
-            if (difference.startsWith("its pod CIDRs")) {
-                throw new IOException("cannot migrate %s: %s".formatted(node, difference));
-            }
+        if (!edge.keepsPodCidrs()) {
+            throw new IOException(
+                    "cannot migrate %s: %s".formatted(node, edge.differences().getFirst()));
         }
     }
 

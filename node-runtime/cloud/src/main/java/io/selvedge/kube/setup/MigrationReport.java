@@ -27,12 +27,14 @@ public record MigrationReport(
      * configuration.
      *
      * @param servedBy the current manager of the edge, {@code fabedge} or {@code selvedge}
+     * @param keepsPodCidrs false if the pod CIDRs would change, which is then the first difference
      */
     public record Edge(
             String name,
             String servedBy,
             List<String> podCidrs,
             List<String> peers,
+            boolean keepsPodCidrs,
             List<String> differences) {}
 
     /**
@@ -54,8 +56,10 @@ public record MigrationReport(
         peers.remove(cluster + node.name());
         var cidrs = node.podCidrs().stream().map(Cidr::toString).toList();
         var differences = new ArrayList<String>();
+        boolean keepsPodCidrs =
+                fabEdge == null || fabEdge.texts("subnets").equals(new TreeSet<>(cidrs));
         if (fabEdge != null) {
-            if (!fabEdge.texts("subnets").equals(new TreeSet<>(cidrs))) {
+            if (!keepsPodCidrs) {
                 differences.add(
                         ("its pod CIDRs would change from %s to %s: annotate the"
                                         + " Node with fabedge.io/subnets=%s")
@@ -94,6 +98,7 @@ public record MigrationReport(
                 fabEdge == null ? "selvedge" : "fabedge",
                 cidrs,
                 List.copyOf(peers),
+                keepsPodCidrs,
                 differences);
     }
 

@@ -24,16 +24,18 @@ class AgentRollingUpdateTest {
     void settlesWhenOnlyOfflineNodesAndTheirPeersRemain() {
         online("cloud1", "new", NodeHealth.HEALTHY);
         online("edge2", "old", NodeHealth.PEERS_OFFLINE);
-        assertThat(AgentRollingUpdate.isSettled(next(Replacement.NONE).message())).isFalse();
+        assertThat(next(Replacement.NONE).phase())
+                .isEqualTo(AgentRollingUpdate.RolloutPhase.UPDATING);
         offline("edge1", "old", Phase.RUNNING);
         var step = next(Replacement.NONE);
         assertThat(step.message()).endsWith("updated then: edge1, edge2");
-        assertThat(AgentRollingUpdate.isSettled(step.message())).isTrue();
+        assertThat(step.phase()).isEqualTo(AgentRollingUpdate.RolloutPhase.DEFERRED);
         assertThat(step.deletions()).isEmpty();
 
         online("edge3", "old", NodeHealth.DEGRADED);
         assertThat(next(Replacement.NONE).message()).contains("(first: edge3)");
-        assertThat(AgentRollingUpdate.isSettled(next(Replacement.NONE).message())).isFalse();
+        assertThat(next(Replacement.NONE).phase())
+                .isEqualTo(AgentRollingUpdate.RolloutPhase.UPDATING);
 
         online("edge1", "old", NodeHealth.HEALTHY);
         assertThat(next(Replacement.NONE).replacement().node()).isEqualTo("edge1");

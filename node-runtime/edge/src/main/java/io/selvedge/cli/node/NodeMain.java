@@ -60,11 +60,6 @@ public final class NodeMain extends CommandGroup {
         }
     }
 
-    /** Returns whether every node has a top-level command with this name. */
-    public static boolean isNodeCommand(String name) {
-        return NODE_COMMANDS.contains(name);
-    }
-
     /**
      * Exits the process. If no other non-daemon thread is running there is nothing to clean up, so
      * the JVM is halted instead: {@code System.exit} searches every jar for a logger, which takes
@@ -103,7 +98,7 @@ public final class NodeMain extends CommandGroup {
             boolean builtIn = !extraCommands.names().contains(name);
             root.addSubcommand(builtIn ? createCommand(name) : extraCommands.factory().apply(name));
         }
-        return StandardHelp.of(root, suggestible, name -> commandLine(extraCommands, name));
+        return StandardHelp.of(root, suggestible);
     }
 
     private static Object createCommand(String name) {

@@ -8,7 +8,6 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.Terminal;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -30,10 +29,8 @@ final class StandardHelp {
      * Configures a root command and all its subcommands, and returns the root command.
      *
      * @param names the names of all subcommands of the root, including those not created
-     * @param commands returns an equivalent root command that has the named subcommand
      */
-    static CommandLine of(
-            CommandLine root, List<String> names, Function<String, CommandLine> commands) {
+    static CommandLine of(CommandLine root, List<String> names) {
         addHelpOptions(root.getCommandSpec());
         HelpGroups.install(root);
         var codes = new LinkedHashMap<String, String>();
@@ -46,12 +43,7 @@ final class StandardHelp {
                 .exitCodeList(codes);
         // Allow option values that equal a subcommand's name, as in "--lab status".
         root.setAllowSubcommandsAsOptionParameters(true);
-        return root.setExecutionStrategy(
-                        call -> {
-                            TargetOptionAppender.install(call, commands);
-                            return new CommandLine.RunLast().execute(call);
-                        })
-                .setParameterExceptionHandler((error, _) -> printUsageError(error, names))
+        return root.setParameterExceptionHandler((error, _) -> printUsageError(error, names))
                 .setExecutionExceptionHandler((failed, line, _) ->
                         failed instanceof ParameterException error
                                 ? printUsageError(error, names)
