@@ -272,7 +272,7 @@ class AuditIT {
                         Await.until(
                                 TIMEOUT,
                                 () ->
-                                        String.valueOf(body("GET /v1/checks").get("problems"))
+                                        String.valueOf(body("GET /v1/checks").get("rejections"))
                                                 .contains("wrong.yaml")))
                 .isTrue();
 

@@ -12,7 +12,6 @@ import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.kube.model.JoinConfig;
 import io.selvedge.kube.operator.Operator;
-import io.selvedge.kube.status.NodePollResult;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudToEdgePolicy;
@@ -20,6 +19,8 @@ import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.node.diagnostics.NodeCheckResult;
+import io.selvedge.node.testing.NodeCheckResults;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -172,20 +173,16 @@ final class FakeNodes implements Operator.Host {
     }
 
     @Override
-    public Map<String, NodePollResult.NodeReport> pollNodes() {
-        var results = new HashMap<String, NodePollResult.NodeReport>();
+    public Map<String, NodeCheckResult> pollNodes() {
+        var results = new HashMap<String, NodeCheckResult>();
         for (var pod : scheduledPods()) {
             var node = pod.getSpec().getNodeName();
             // A deleted pod still responds until it has terminated.
             results.put(
                     node,
-                    new NodePollResult.NodeReport(
-                            pod.getStatus().getPhase().equals("Running")
-                                    && !unreachable.contains(node),
-                            true,
-                            9,
-                            Set.of(),
-                            true));
+                    pod.getStatus().getPhase().equals("Running") && !unreachable.contains(node)
+                            ? NodeCheckResults.of(node, 9)
+                            : NodeCheckResult.withoutResponse(node, "is off"));
         }
         return results;
     }

@@ -94,7 +94,7 @@ class KubernetesStatusIT {
     private static final String NODE =
             """
             {"node":"node%d","current":true,"health":"healthy","healthy":2,"tunnels":2,
-            "unresponsive":[],"errors":[],"problem":null}
+            "reason":"none","healthWithPeers":"healthy"}
             """;
 
     private static final String POLL_RESPONSE =

@@ -14,10 +14,12 @@ import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WaitNotice;
 import io.selvedge.cli.support.YamlText;
 import io.selvedge.json.Json;
+import io.selvedge.node.diagnostics.FabricHealth;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -25,9 +27,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -158,39 +158,22 @@ final class DescribeCommand implements Callable<Integer> {
         var declared = object.declared();
         boolean hasError =
                 declared != null && declared.acceptance() != ObjectStatus.Acceptance.ACCEPTED;
-        var file = hasError && declared != null ? declared.file() + ":" : null;
-        var mention = Pattern.compile("(?<![\\w-])" + Pattern.quote(object.name()) + "(?![\\w-])");
-        for (var problem : lister.queryOrWarn(ObjectLister.STATUS_QUERY).texts("problems")) {
-            if (isFabric
-                    || mention.matcher(problem).find()
-                    || (file != null && problem.startsWith(file))) {
-                problems.add(problem);
-            }
+        var subjects =
+                new HashSet<>(List.of(KindNames.plural(object.kind()) + "/" + object.name()));
+        nodes.forEach(node -> subjects.add("nodes/" + node));
+        if (hasError && declared != null) {
+            subjects.add(declared.file());
         }
+        var all = new ArrayList<>(lister.queryOrWarn(ObjectLister.STATUS_QUERY).problems());
         if (CHECKED_KINDS.contains(object.kind())) {
             var checks =
                     lister.queryOrWarn(
                             "GET /v1/checks?within=" + StatusCommand.CHECK_DEADLINE_MILLIS);
-            for (var check : checks.objects("nodes")) {
-                var node = check.text("node");
-                if (isFabric || nodes.contains(node)) {
-                    problems.add(check.text("problem"));
-                    Stream.of(
-                                    check.texts("errors"),
-                                    check.text("reason").equals("tunnels")
-                                            ? List.of(check.text("cause"))
-                                            : List.<String>of(),
-                                    check.texts("warnings").stream()
-                                            .map(each -> "warning: " + each)
-                                            .toList())
-                            .flatMap(List::stream)
-                            .forEach(each -> problems.add(node + ": " + each));
-                }
-            }
-            checks.texts("pending").stream()
-                    .filter(node -> isFabric || nodes.contains(node))
-                    .forEach(node -> problems.add(node + " did not respond"));
+            all.addAll(Json.fromTree(checks.fields(), FabricHealth.class).allProblems());
         }
+        all.stream()
+                .filter(each -> isFabric || subjects.contains(each.subject()))
+                .forEach(each -> problems.add((each.isError() ? "" : "warning: ") + each));
         problems.add(object.live().text("cause"));
         problems.add(ListedObject.child(object.live(), "health").text("cause"));
         problems.remove("");

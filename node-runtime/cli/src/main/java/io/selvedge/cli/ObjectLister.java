@@ -159,7 +159,7 @@ final class ObjectLister {
      */
     private void warnAboutRejectedObjects() {
         if (location.directories().cluster() != null) {
-            warnings.addAll(queryOrWarn(STATUS_QUERY).texts("problems"));
+            queryOrWarn(STATUS_QUERY).problems().forEach(each -> warnings.add(each.toString()));
         }
     }
 

@@ -122,9 +122,7 @@ abstract class PointInTimeQueryCommand implements Callable<Integer> {
     }
 
     private boolean isStillLoading(JsonFieldReader answer) {
-        return at == null
-                && answer.objects(requiredField).isEmpty()
-                && answer.texts("problems").isEmpty();
+        return at == null && answer.objects(requiredField).isEmpty() && answer.problems().isEmpty();
     }
 
     /**

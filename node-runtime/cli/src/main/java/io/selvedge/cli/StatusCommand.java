@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.node.DoctorCommand;
 import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
@@ -10,20 +9,22 @@ import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.HealthWaitOptions;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.PolicyStatusTable;
+import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WaitNotice;
-import io.selvedge.json.Json;
+import io.selvedge.model.EnumNames;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.node.diagnostics.FabricHealth;
+import io.selvedge.node.diagnostics.NodeCheckResult;
 import io.selvedge.node.diagnostics.PolicySummary;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.TreeSet;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -54,12 +55,11 @@ final class StatusCommand extends PointInTimeQueryCommand {
      */
     static final int CHECK_DEADLINE_MILLIS = 4_500;
 
-    private static final JsonFieldReader EMPTY = new JsonFieldReader(Map.of());
     private static final String UNHEALTHY_WARNING =
             "! not all nodes report healthy tunnels; for details, run: selvedge doctor\n";
     @Mixin private HealthWaitOptions healthWait = new HealthWaitOptions();
 
-    private CompletableFuture<JsonFieldReader> runningChecks = new CompletableFuture<>();
+    private CompletableFuture<FabricHealth> runningChecks = new CompletableFuture<>();
 
     StatusCommand() {
         this(STARTUP_WAIT);
@@ -75,11 +75,11 @@ final class StatusCommand extends PointInTimeQueryCommand {
             throw new CommandException(ExitCode.USAGE, "--wait cannot be combined with --at");
         }
         var timeout =
-                healthWait.await(() -> {
-                    var checks =
-                            liveApi().orElseThrow().get(new DiagnosticsRequest.Checks(null).uri());
-                    return DoctorCommand.firstError(new JsonFieldReader(checks));
-                });
+                healthWait.await(() ->
+                        liveApi()
+                                .orElseThrow()
+                                .query(new DiagnosticsRequest.Checks(null), FabricHealth.class)
+                                .firstError());
         int code = super.call();
         if (timeout != null) {
             throw timeout;
@@ -97,7 +97,7 @@ final class StatusCommand extends PointInTimeQueryCommand {
         return super.print(out);
     }
 
-    private JsonFieldReader awaitChecks() {
+    private FabricHealth awaitChecks() {
         if (runningChecks.isDone()) {
             return runningChecks.join();
         }
@@ -109,15 +109,15 @@ final class StatusCommand extends PointInTimeQueryCommand {
     /** Adds the state of the network policies and of the TCP fallback to the nodes. */
     @Override
     Map<?, ?> document(JsonFieldReader status) {
-        var checks = healthByNode(awaitChecks());
+        var checks = awaitChecks().nodesByName();
         var nodes = new ArrayList<Map<?, ?>>();
         for (var node : status.objects("nodes")) {
             var fields = new LinkedHashMap<Object, Object>(node.fields());
-            var policy = checks.getOrDefault(node.text("name"), EMPTY).object("networkPolicy");
-            if (policy != null) {
-                fields.put("networkPolicy", policy.fields());
+            var check = checks.get(node.text("name"));
+            if (check != null && check.networkPolicy() != null) {
+                fields.put("networkPolicy", check.networkPolicy());
             }
-            if (checks.getOrDefault(node.text("name"), EMPTY).flag("tcpFallback")) {
+            if (check != null && check.tcpFallback()) {
                 fields.put("tcpFallback", true);
             }
             nodes.add(fields);
@@ -127,54 +127,24 @@ final class StatusCommand extends PointInTimeQueryCommand {
         return document;
     }
 
-    private CompletableFuture<JsonFieldReader> checks() {
+    private CompletableFuture<FabricHealth> checks() {
         return liveApi()
                 .map(api ->
                         CompletableFuture.supplyAsync(() -> checks(api))
-                                .completeOnTimeout(EMPTY, CHECK_TIMEOUT_SECONDS, TimeUnit.SECONDS))
-                .orElse(CompletableFuture.completedFuture(EMPTY));
+                                .completeOnTimeout(
+                                        FabricHealth.EMPTY,
+                                        CHECK_TIMEOUT_SECONDS,
+                                        TimeUnit.SECONDS))
+                .orElse(CompletableFuture.completedFuture(FabricHealth.EMPTY));
     }
 
-    private static JsonFieldReader checks(FabricQueryClient api) {
+    private static FabricHealth checks(FabricQueryClient api) {
         try {
-            return new JsonFieldReader(
-                    api.get(new DiagnosticsRequest.Checks(CHECK_DEADLINE_MILLIS).uri()));
+            return api.query(
+                    new DiagnosticsRequest.Checks(CHECK_DEADLINE_MILLIS), FabricHealth.class);
         } catch (IOException | CommandException unreachable) {
-            return EMPTY;
+            return FabricHealth.EMPTY;
         }
-    }
-
-    private static Map<String, JsonFieldReader> healthByNode(JsonFieldReader checks) {
-        var health = new HashMap<String, JsonFieldReader>();
-        checks.objects("nodes").forEach(node -> health.put(node.text("node"), node));
-        return health;
-    }
-
-    private static Map<String, JsonFieldReader> healthIncludingUnresponsive(
-            JsonFieldReader checks) {
-        var health = healthByNode(checks);
-        checks.texts("pending")
-                .forEach(name ->
-                        health.put(
-                                name,
-                                new JsonFieldReader(
-                                        Map.of(
-                                                "node",
-                                                name,
-                                                "health",
-                                                "unknown",
-                                                "problem",
-                                                name + " did not respond"))));
-        return health;
-    }
-
-    private static String warning(Collection<JsonFieldReader> checks) {
-        return checks.stream()
-                        .allMatch(check ->
-                                check.text("health").equals("healthy")
-                                        && check.number("healthy") == check.number("tunnels"))
-                ? ""
-                : "\n" + UNHEALTHY_WARNING;
     }
 
     @Override
@@ -207,29 +177,28 @@ final class StatusCommand extends PointInTimeQueryCommand {
                     service.text("pods"),
                     service.time("since"));
         }
-        var problems = new StringBuilder();
-        status.texts("problems").forEach(each -> problems.append("! %s\n".formatted(each)));
+        var problems = new StringBuilder(Terminal.problems(status.problems()));
 
         // Format these tables while the health checks are still running.
         var others =
                 Stream.of(unhealthyNodes(status.objects("nodes")), tunnels, communities, services)
                         .map(TextTable::toCompactString)
                         .toList();
-        var health = healthIncludingUnresponsive(awaitChecks());
+        var health = awaitChecks().nodesByName();
         var tables =
                 Stream.concat(Stream.of(nodes(status, health).toCompactString()), others.stream())
                         .filter(table -> !table.isEmpty())
                         .collect(Collectors.joining("\n"));
-        var unlisted = new TreeSet<>(awaitChecks().texts("pending"));
+        var unlisted = new TreeMap<>(health);
         status.objects("nodes").forEach(node -> unlisted.remove(node.text("name")));
-        unlisted.forEach(name -> problems.append("! %s did not respond\n".formatted(name)));
+        unlisted.values().stream()
+                .filter(each -> !each.responded())
+                .forEach(each -> problems.append("! %s\n".formatted(each.queryFailure())));
         var clusters = ClusterTable.of(status);
         var policies = new LinkedHashMap<String, PolicySummary>();
-        for (var node : awaitChecks().objects("nodes")) {
-            var policy = node.object("networkPolicy");
-            if (policy != null) {
-                policies.put(
-                        node.text("node"), Json.fromTree(policy.fields(), PolicySummary.class));
+        for (var node : health.values()) {
+            if (node.networkPolicy() != null) {
+                policies.put(node.node(), node.networkPolicy());
             }
         }
         return problems
@@ -243,13 +212,15 @@ final class StatusCommand extends PointInTimeQueryCommand {
                         : "")
                 + clusters.table()
                 + clusters.findings()
-                + (liveApi().isPresent() && awaitChecks().fields().isEmpty()
+                + (liveApi().isPresent() && awaitChecks().equals(FabricHealth.EMPTY)
                         ? "\n! the health checks did not complete, so the recorded health is"
                                 + " shown; to repeat the checks, run: selvedge doctor\n"
-                        : warning(health.values()));
+                        : health.values().stream().allMatch(NodeCheckResult::passes)
+                                ? ""
+                                : "\n" + UNHEALTHY_WARNING);
     }
 
-    private static TextTable nodes(JsonFieldReader status, Map<String, JsonFieldReader> health) {
+    private static TextTable nodes(JsonFieldReader status, Map<String, NodeCheckResult> health) {
 
         var nodes =
                 new TextTable(
@@ -265,27 +236,24 @@ final class StatusCommand extends PointInTimeQueryCommand {
                         "PROBLEM");
         nodes.optional("SINCE", "FABRIC", "LAST SEEN", "PODS", "ROLES");
         for (var node : status.objects("nodes")) {
-            var check = health.getOrDefault(node.text("name"), EMPTY);
+            var check = health.get(node.text("name"));
             nodes.row(
                     node.text("name"),
-                    health(node, check),
-                    check.text("dropped"),
+                    check == null
+                            ? recordedHealth(node).text("state")
+                            : EnumNames.lower(check.health()),
+                    check == null ? "" : Objects.toString(check.dropped(), ""),
                     node.list("roles"),
                     node.text("site").isEmpty() ? node.text("name") : node.text("site"),
                     node.text("fabricAddress"),
                     node.list("podCidrs"),
                     node.time("since"),
                     node.time("lastSeen"),
-                    node.text("problem").isEmpty() ? check.text("problem") : node.text("problem"));
+                    node.text("problem").isEmpty() && check != null
+                            ? check.queryFailure()
+                            : node.text("problem"));
         }
         return nodes;
-    }
-
-    /** Returns the live health of a node if it is available, and otherwise the recorded health. */
-    private static String health(JsonFieldReader node, JsonFieldReader check) {
-        return check.text("health").isEmpty()
-                ? recordedHealth(node).text("state")
-                : check.text("health");
     }
 
     /** Returns the purpose of a tunnel without pod traffic, or the details from its two nodes. */

@@ -22,7 +22,7 @@ class PartialResultsTest {
     private static final String ANSWER =
             """
             {"status":200,"body":{"at":"2026-01-01T00:00:00Z","from":"a","to":"b","subjects":["x/a","x/b"],\
-            "nodes":[{"node":"b","name":"b","health":"healthy"}],"pending":[%s],\
+            "nodes":[{"node":"b","name":"b","health":"healthy","reason":"none","healthWithPeers":"healthy"}%s],\
             "paths":[{"from":"a","to":"b","links":[{"link":"probes","state":"%s","message":"so"}]}]}}\
             """;
     private static final String COMPLETE_ANSWER = ANSWER.formatted("", "ok");
@@ -66,7 +66,10 @@ class PartialResultsTest {
 
     @Test
     void showsOtherNodesWhenOneNodeIsUnresponsive() throws IOException {
-        finalAnswer = ANSWER.formatted("\"c\"", "ok");
+        finalAnswer =
+                ANSWER.formatted(
+                        ",{\"node\":\"c\",\"health\":\"unknown\",\"healthWithPeers\":\"unknown\",\"reason\":\"unresponsive\",\"cause\":\"did not respond\"}",
+                        "ok");
         assertThat(run("status")).isZero();
         assertThat(screen.toString())
                 .containsPattern("b +healthy")
@@ -85,7 +88,7 @@ class PartialResultsTest {
         assertThat(run("status -o json")).isZero();
         assertThat(JSON.std.mapFrom(screen.toString()).get("nodes"))
                 .asString()
-                .contains("name=b", "networkPolicy={state=enforcing}");
+                .contains("name=b", "networkPolicy={state=enforcing,");
     }
 
     private int run(String typed) throws IOException {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.api;
 
+import io.selvedge.model.Problem;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -12,12 +13,12 @@ import org.jspecify.annotations.Nullable;
  * so it is unavailable for queries about the past.
  *
  * @param seen the time at which each node last responded, by node name
- * @param problems messages that describe errors in the desired state or in the journal's retention
+ * @param problems the errors in the desired state or in the journal's retention
  * @param wanted the hash that identifies the authority's current desired state; null on a node that
  *     reads no manifests
  */
 public record LiveFabricStatus(
-        Map<String, Instant> seen, List<String> problems, @Nullable String wanted) {
+        Map<String, Instant> seen, List<Problem> problems, @Nullable String wanted) {
     static final LiveFabricStatus UNKNOWN = new LiveFabricStatus(Map.of(), List.of(), null);
 
     public LiveFabricStatus {

@@ -4,6 +4,7 @@ package io.selvedge.api;
 
 import io.selvedge.actors.audit.AuditFact;
 import io.selvedge.actors.audit.FabricStatus;
+import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.RemoteClusterReport;
 import java.time.Instant;
 import java.util.List;
@@ -25,7 +26,7 @@ public record StatusReply(
         List<FabricStatus.Tunnel> tunnels,
         List<FabricStatus.Community> communities,
         List<FabricStatus.Service> services,
-        List<String> problems,
+        List<Problem> problems,
         @Nullable String desired,
         List<RemoteClusterReport> clusters) {
     /**

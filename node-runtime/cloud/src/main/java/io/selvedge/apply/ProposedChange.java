@@ -14,6 +14,7 @@ import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.directory.ManifestChange;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.NodeIntent;
+import io.selvedge.model.Problem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -281,11 +282,13 @@ public record ProposedChange(
     /**
      * Returns whether a problem that the authority reports refers to a file that this change wrote.
      */
-    boolean isCauseOf(String problem) {
-        return change.put().keySet().stream().anyMatch(file -> problem.startsWith(file + ":"))
+    boolean isCauseOf(Problem problem) {
+        return change.put().containsKey(problem.subject())
                 && proposed.errors().stream()
-                        .noneMatch(
-                                error -> error.isWarning() && problem.startsWith(error.toString()));
+                        .noneMatch(error ->
+                                error.isWarning()
+                                        && error.file().equals(problem.subject())
+                                        && error.fix().equals(problem.fix()));
     }
 
     void write() throws IOException {

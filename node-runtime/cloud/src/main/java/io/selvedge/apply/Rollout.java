@@ -6,6 +6,12 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.intent.manifest.IntentHash;
+import io.selvedge.json.Json;
+import io.selvedge.model.EnumNames;
+import io.selvedge.model.Problem;
+import io.selvedge.node.diagnostics.FabricHealth;
+import io.selvedge.node.diagnostics.NodeCheckResult;
+import io.selvedge.paths.PathHealth;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -82,8 +88,8 @@ public final class Rollout {
         var changeId = IntentHash.of(proposal.desired().good());
 
         var forecast = proposal.forecast();
-        Set<String> known =
-                timeout.isPositive() ? Set.copyOf(observer.status().texts("problems")) : Set.of();
+        Set<Problem> known =
+                timeout.isPositive() ? Set.copyOf(observer.status().problems()) : Set.of();
         var pendingNodes =
                 new PendingRolloutNodes(proposal.location().directories().pendingNodes());
         var affected =
@@ -126,22 +132,22 @@ public final class Rollout {
      * report before.
      */
     private List<String> awaitAuthority(
-            ProposedChange proposal, String changeId, Set<String> known, long deadline)
+            ProposedChange proposal, String changeId, Set<Problem> known, long deadline)
             throws IOException, InterruptedException {
         progress("waiting for the authority to accept the change");
         while (true) {
             var status = ask(observer::status);
-            var newProblems = new ArrayList<>(status.texts("problems"));
+            var newProblems = new ArrayList<>(status.problems());
             newProblems.removeIf(known::contains);
             if (status.text("desired").equals(changeId)) {
-                return newProblems;
+                return newProblems.stream().map(Problem::toString).toList();
             }
             if (newProblems.stream().anyMatch(proposal::isCauseOf)) {
                 proposal.undo();
                 throw new CommandException(
                         ExitCode.REFUSED,
                         "the authority rejected the change, so it was rolled back: "
-                                + String.join("; ", newProblems));
+                                + Problem.join(newProblems));
             }
             if (System.nanoTime() > deadline) {
                 throw new CommandException(
@@ -154,7 +160,7 @@ public final class Rollout {
                                         newProblems.isEmpty()
                                                 ? ", or it runs another release, whose change IDs"
                                                         + " differ"
-                                                : ": " + String.join("; ", newProblems)));
+                                                : ": " + Problem.join(newProblems)));
             }
             Thread.sleep(pollInterval);
         }
@@ -165,7 +171,10 @@ public final class Rollout {
             throws IOException, InterruptedException {
         int goodPolls = 0;
         while (!affected.isEmpty()) {
-            var lagging = lagging(affected, ask(observer::checks));
+            var lagging =
+                    lagging(
+                            affected,
+                            Json.fromTree(ask(observer::checks).fields(), FabricHealth.class));
             goodPolls = lagging.isEmpty() ? goodPolls + 1 : 0;
             if (goodPolls == REQUIRED_GOOD_POLLS) {
                 pendingNodes.update(affected, Set.of());
@@ -192,30 +201,24 @@ public final class Rollout {
 
     /** Returns the affected nodes that are out of date or unhealthy, each with the reason. */
     private static SortedMap<String, String> lagging(
-            SortedSet<String> affected, JsonFieldReader checks) {
+            SortedSet<String> affected, FabricHealth checks) {
         var lagging = new TreeMap<String, String>();
         affected.forEach(node -> lagging.put(node, "no status reported"));
-        for (var node : checks.objects("nodes")) {
-            lagging.computeIfPresent(node.text("node"), (_, _) -> pendingReason(node));
+        for (var node : checks.nodes()) {
+            lagging.computeIfPresent(node.node(), (_, _) -> pendingReason(node));
         }
         return lagging;
     }
 
     /** Returns the reason why a node is not ready, or null if it is up to date and healthy. */
-    private static @Nullable String pendingReason(JsonFieldReader node) {
-        var problem = node.text("problem");
-        if (!problem.isEmpty()) {
-            return problem;
+    private static @Nullable String pendingReason(NodeCheckResult node) {
+        if (!node.current()) {
+            return node.responded() ? "not applied yet" : node.queryFailure();
         }
-        if (!node.text("current").equals("true")) {
-            return "not applied yet";
+        if (node.health() != PathHealth.HEALTHY) {
+            return EnumNames.lower(node.health());
         }
-        if (!node.text("health").equals("healthy")) {
-            return node.text("health");
-        }
-        return node.number("healthy") == node.number("tunnels")
-                ? null
-                : "not all tunnels are healthy";
+        return node.passes() ? null : "not all tunnels are healthy";
     }
 
     private static String listed(SortedMap<String, String> lagging, boolean withReasons) {

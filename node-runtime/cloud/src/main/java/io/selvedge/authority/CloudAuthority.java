@@ -292,8 +292,7 @@ public final class CloudAuthority implements NodeAuthority {
             IntentController.Progress progress,
             JournalPruning pruning) {
         var problems = Stream.concat(progress.problems().stream(), pruning.problems().stream());
-        return new LiveFabricStatus(
-                lastSeen, problems.map(Problem::toString).toList(), progress.manifestHash());
+        return new LiveFabricStatus(lastSeen, problems.toList(), progress.manifestHash());
     }
 
     @Override
@@ -328,10 +327,8 @@ public final class CloudAuthority implements NodeAuthority {
     }
 
     @Override
-    public List<String> problems() {
-        return controller == null
-                ? List.of()
-                : controller.problems().stream().map(Problem::toString).toList();
+    public List<Problem> problems() {
+        return controller == null ? List.of() : controller.problems();
     }
 
     @Override

@@ -8,13 +8,14 @@ import io.selvedge.enrollment.ReinstallRecovery;
 import io.selvedge.enrollment.TokenSettings;
 import io.selvedge.kube.model.JoinConfig;
 import io.selvedge.kube.operator.Operator;
-import io.selvedge.kube.status.NodePollResult;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Problem;
 import io.selvedge.node.NodeAuthority;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.node.diagnostics.FabricHealth;
+import io.selvedge.node.diagnostics.NodeCheckResult;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.HashMap;
@@ -120,9 +121,9 @@ record CloudNodeOperatorAdapter(
     }
 
     @Override
-    public Map<String, NodePollResult.NodeReport> pollNodes() {
-        return NodePollResult.parse(host.diagnostics().apply(new DiagnosticsRequest.Checks(null)))
-                .map(NodePollResult::nodes)
+    public Map<String, NodeCheckResult> pollNodes() {
+        return FabricHealth.parse(host.diagnostics().apply(new DiagnosticsRequest.Checks(null)))
+                .map(FabricHealth::nodesByName)
                 .orElseGet(TreeMap::new);
     }
 

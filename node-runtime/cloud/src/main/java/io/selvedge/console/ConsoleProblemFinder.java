@@ -10,7 +10,11 @@ import io.selvedge.console.ConsoleSnapshot.PartitionRow;
 import io.selvedge.console.ConsoleSnapshot.TunnelRow;
 import io.selvedge.console.ConsoleSnapshot.TunnelState;
 import io.selvedge.model.EnumNames;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Role;
+import io.selvedge.node.diagnostics.FabricHealth;
+import io.selvedge.node.diagnostics.NodeCheckResult;
+import io.selvedge.node.diagnostics.PolicyFindings;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -18,7 +22,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,12 +29,6 @@ import org.jspecify.annotations.Nullable;
  * omitted, such as the lost tunnels of a node that is down. Not thread-safe.
  */
 final class ConsoleProblemFinder {
-    /** Finds the fix in a diagnostic message, which has the form "cause; fix" or "cause: fix". */
-    private static final Pattern FIX =
-            Pattern.compile(
-                    "[;:] (?=(?:check|run|remove|delete|set|add|allow|open|use|restart|start|stop"
-                            + "|install|upgrade|update|replace|free|enable|disable|change|choose"
-                            + "|fix|correct|renew|join|label|load|create|to [a-z]+) )");
 
     private static final String CHECK_UPLINK =
             "Check the power supply and the Internet connection of the site, and that its firewall"
@@ -55,15 +52,23 @@ final class ConsoleProblemFinder {
 
     /** The cause of a problem and its remedy. */
     private record Advice(String detail, String remedy, @Nullable String command) {
-        /** Splits a diagnostic message, and uses the given remedy if the message names no fix. */
-        static Advice of(@Nullable String message, String remedy, @Nullable String command) {
-            var parts = FIX.split(message == null ? "no cause was reported" : message, 2);
-            return parts.length == 1
-                    ? new Advice(parts[0], remedy, command)
-                    : new Advice(
-                            parts[0],
-                            Character.toUpperCase(parts[1].charAt(0)) + parts[1].substring(1),
-                            command);
+        /**
+         * Returns the advice for a cause that is known only as text, such as from the audit log.
+         */
+        static Advice of(@Nullable String cause, String remedy, @Nullable String command) {
+            return new Advice(
+                    Objects.requireNonNullElse(cause, "no cause was reported"), remedy, command);
+        }
+
+        /** Returns the advice for a problem, with the given remedy if the problem has no fix. */
+        static Advice of(Problem problem, String remedy, @Nullable String command) {
+            var fix = problem.fix();
+            return new Advice(
+                    problem.message(),
+                    fix.isEmpty()
+                            ? remedy
+                            : Character.toUpperCase(fix.charAt(0)) + fix.substring(1),
+                    command);
         }
     }
 
@@ -122,13 +127,13 @@ final class ConsoleProblemFinder {
     }
 
     /** Adds the parts of the desired state that the authority did not accept. */
-    void addRejections(List<String> messages, Instant now) {
-        for (var message : messages) {
+    void addRejections(List<Problem> rejections, Instant now) {
+        for (var rejection : rejections) {
             add(
                     Severity.ERROR,
                     Topic.of("config"),
                     "Part of the desired state was not accepted",
-                    Advice.of(message, "Correct the object.", "selvedge get"),
+                    Advice.of(rejection, "Correct the object.", "selvedge get"),
                     null,
                     now);
         }
@@ -157,9 +162,9 @@ final class ConsoleProblemFinder {
      * Adds the findings of {@code selvedge doctor} that the audit log lacks. The findings for a
      * node are outdated, and therefore omitted, if the node or its tunnels have changed since.
      */
-    void addChecks(JsonNode checks, Instant checked) {
-        for (var result : checks.path("nodes")) {
-            var node = snapshot.node(result.path("node").asText());
+    void addChecks(FabricHealth checks, Instant checked) {
+        for (var result : checks.nodes()) {
+            var node = snapshot.node(result.node());
             if (node == null
                     || node.state() == NodeState.UNRESPONSIVE
                     || node.since().isAfter(checked)
@@ -167,35 +172,39 @@ final class ConsoleProblemFinder {
                             .anyMatch(tunnel -> tunnel.since().isAfter(checked))) {
                 continue;
             }
-            var topic = Topic.of(node);
-            for (var error : result.path("errors")) {
-                if (node.state() == NodeState.HEALTHY && !error.asText().startsWith("tunnel to ")) {
-                    addFinding(Severity.ERROR, topic, node.name() + " has a fault", error, checked);
+            for (var problem : result.problems()) {
+                if (!problem.isError()) {
+                    addFinding(Topic.of(node), node.name() + " has a warning", problem, checked);
+                } else if (node.state() == NodeState.HEALTHY
+                        && !problem.code().equals(NodeCheckResult.TUNNEL)) {
+                    addFinding(Topic.of(node), node.name() + " has a fault", problem, checked);
                 }
             }
-            for (var warning : result.path("warnings")) {
+        }
+        for (var problem : checks.problems()) {
+            if (problem.code().equals(PolicyFindings.CODE)) {
                 addFinding(
-                        Severity.WARNING, topic, node.name() + " has a warning", warning, checked);
+                        Topic.of("policy"),
+                        "Network policies have " + (problem.isError() ? "an error" : "a warning"),
+                        problem,
+                        checked);
             }
-        }
-        var policy = Topic.of("policy");
-        for (var error : checks.path("policyErrors")) {
-            addFinding(Severity.ERROR, policy, "Network policies have an error", error, checked);
-        }
-        for (var warning : checks.path("policyWarnings")) {
-            addFinding(
-                    Severity.WARNING, policy, "Network policies have a warning", warning, checked);
         }
     }
 
-    private void addFinding(
-            Severity severity, Topic topic, String title, JsonNode message, Instant checked) {
+    private void addFinding(Topic topic, String title, Problem problem, Instant checked) {
         var advice =
                 Advice.of(
-                        message.asText(),
+                        problem,
                         "Run the health checks for the current details.",
                         "selvedge doctor");
-        add(severity, topic, title, advice, null, checked);
+        add(
+                problem.isError() ? Severity.ERROR : Severity.WARNING,
+                topic,
+                title,
+                advice,
+                null,
+                checked);
     }
 
     private void addPartition(PartitionRow partition) {

@@ -5,7 +5,9 @@ package io.selvedge.console;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.actors.audit.FabricStatus;
+import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.node.diagnostics.FabricHealth;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -73,14 +75,14 @@ final class LiveConsoleState implements AutoCloseable {
     /** A status from the audit log, with a number that increases when the status changes. */
     private record AuditRead(FabricStatus status, long revision, Instant time) {}
 
-    private record CheckRun(JsonNode findings, Instant time) {}
+    private record CheckRun(FabricHealth findings, Instant time) {}
 
     /** The inputs whose change makes viewers reload. */
     private record Inputs(
             long revision,
             @Nullable String auditFailure,
             Set<String> unresponsive,
-            List<String> rejections,
+            List<Problem> rejections,
             List<String> clusters,
             @Nullable Instant checked) {}
 
@@ -270,7 +272,7 @@ final class LiveConsoleState implements AutoCloseable {
     private void check(Instant started) {
         try {
             var answer = sources.diagnostics().apply(new DiagnosticsRequest.Checks(null));
-            checks = new CheckRun(ConsoleJson.body(answer), started);
+            FabricHealth.parse(answer).ifPresent(health -> checks = new CheckRun(health, started));
         } catch (RuntimeException failed) {
             LOG.debug("failed to run the health checks for the console", failed);
         }

@@ -16,6 +16,7 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.json.Json;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.Problem;
 import io.selvedge.model.ReportCause;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import java.time.Instant;
@@ -63,7 +64,7 @@ public final class SampleAuditHistory {
     public static LiveFabricStatus liveStatus() {
         return new LiveFabricStatus(
                 Map.of("edge1", END.minusSeconds(60)),
-                List.of("a.yaml:1:1: is wrong; fix it"),
+                List.of(Problem.error("a.yaml:1:1: is wrong", "fix it")),
                 "5e1f0c3a9b7d2e46");
     }
 
@@ -78,13 +79,18 @@ public final class SampleAuditHistory {
                     """
                     {"status":200,"body":{"nodes":[
                     {"node":"edge1","current":true,"health":"healthy","healthy":2,"tunnels":2,
-                    "unresponsive":[],"errors":[],"warnings":["traffic to edge3 is relayed"],"problem":null},
+                    "reason":"none","cause":"","healthWithPeers":"healthy","dropped":null,"unresponsive":[],%1$s,
+                      "problems":[{"code":"relayed","severity":"warning","subject":"","message":"traffic to edge3 is relayed","fix":""}]},
                     {"node":"edge2","current":false,"health":"degraded","healthy":1,"tunnels":2,
-                    "dropped":4711,"unresponsive":["edge3"],"errors":["cni: no such directory"],"warnings":[],"problem":null},
+                    "dropped":4711,"unresponsive":["edge3"],"reason":"fault","cause":"cni: no such directory","healthWithPeers":"degraded",%1$s,
+                      "problems":[{"code":"cni","severity":"error","subject":"","message":"cni: no such directory","fix":""}]},
                     {"node":"edge3","current":false,"health":"unknown","healthy":0,"tunnels":0,
-                    "unresponsive":[],"errors":[],"warnings":[],"problem":"edge3 did not respond"}],
+                    "reason":"unresponsive","cause":"did not respond","healthWithPeers":"unknown","dropped":null,"unresponsive":[],"problems":[],%1$s}],
+                     "problems":[],"rejections":[],"clusters":[],
                     "communities":{"line-1":["edge1","edge2"]}}}
-                    """;
+                    """
+                            .formatted(
+                                    "\"networkPolicy\":null,\"tcpFallback\":false,\"roundTripMillis\":null,\"lossPercent\":null");
             case DiagnosticsRequest.Service _ ->
 """
 {"status":200,"body":{"service":"shop/till","from":"edge1","version":"1.42","podSource":"the runtime","notes":[],

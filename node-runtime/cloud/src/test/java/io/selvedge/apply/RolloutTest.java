@@ -9,6 +9,8 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.intent.manifest.IntentHash;
+import io.selvedge.json.Json;
+import io.selvedge.model.Problem;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -20,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -230,7 +233,15 @@ class RolloutTest {
     }
 
     private static Map<String, Object> status(String desiredHash, String... problems) {
-        return Map.of("desired", desiredHash, "problems", List.of(problems));
+        return Map.of(
+                "desired",
+                desiredHash,
+                "problems",
+                Stream.of(problems)
+                        .map(each ->
+                                Json.fields(
+                                        Problem.error(each).withSubject(each.split(":", -1)[0])))
+                        .toList());
     }
 
     private static List<Map<String, Object>> all(String health) {
@@ -242,7 +253,17 @@ class RolloutTest {
     }
 
     private static Map<String, Object> check(String node, boolean current, String health) {
-        return Map.of("node", node, "current", current, "health", health);
+        return Map.of(
+                "node",
+                node,
+                "current",
+                current,
+                "health",
+                health,
+                "healthWithPeers",
+                health,
+                "reason",
+                "none");
     }
 
     /**

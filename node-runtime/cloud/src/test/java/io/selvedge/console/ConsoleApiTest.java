@@ -7,15 +7,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.selvedge.actors.audit.AuditEventFactory;
+import io.selvedge.json.Json;
 import io.selvedge.model.HealthChange;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.node.testing.NodeCheckResults;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -113,9 +117,18 @@ class ConsoleApiTest {
     @Test
     void listsProblemsWorstFirstWithRemedies() throws Exception {
         console.findings =
-                """
-                {"nodes": [{"node": "edge1", "warnings": ["dns: slow upstream; check resolv.conf"]}]}
-                """;
+                Json.write(
+                        Map.of(
+                                "nodes",
+                                List.of(
+                                        NodeCheckResults.of(
+                                                "edge1",
+                                                1,
+                                                List.of(),
+                                                List.of(
+                                                        Problem.warning(
+                                                                "dns: slow upstream",
+                                                                "check resolv.conf"))))));
         console.health(2, HealthChange.Level.DEGRADED, "filter: rules missing; restart nft", 10);
         console.lastSeen.put("edge3", AuditEventFactory.minute(18));
         console.health(0, HealthChange.Level.DOWN, "ipsec: the daemon stopped", 10);
@@ -128,8 +141,10 @@ class ConsoleApiTest {
                         "edge2 is degraded",
                         "edge3 is unresponsive",
                         "edge1 has a warning");
+        assertThat(texts(overview, "problems", "detail"))
+                .contains("filter: rules missing; restart nft", "dns: slow upstream");
         assertThat(texts(overview, "problems", "remedy"))
-                .contains("Restart nft", "Check resolv.conf")
+                .contains("Check resolv.conf")
                 .doesNotContain("");
     }
 

@@ -18,6 +18,7 @@ import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.api.AuditApi;
 import io.selvedge.api.LiveFabricStatus;
 import io.selvedge.model.HealthChange;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Role;
@@ -49,7 +50,7 @@ final class ConsoleFixture implements AutoCloseable {
 
     final AtomicReference<Instant> now = new AtomicReference<>(AuditEventFactory.minute(20));
     final Map<String, Instant> lastSeen = new ConcurrentHashMap<>();
-    final List<String> rejections = new CopyOnWriteArrayList<>();
+    final List<Problem> rejections = new CopyOnWriteArrayList<>();
     final List<DiagnosticsRequest> nodeQueries = new CopyOnWriteArrayList<>();
     final AuditEventFactory events = new AuditEventFactory();
     final Journal journal;

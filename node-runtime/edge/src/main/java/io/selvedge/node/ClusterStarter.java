@@ -15,6 +15,7 @@ import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import io.selvedge.node.cluster.AgentReachability;
@@ -396,7 +397,7 @@ final class ClusterStarter implements AutoCloseable {
         return open == null ? Optional.empty() : open.absenceReason(name);
     }
 
-    private List<String> problems() {
+    private List<Problem> problems() {
         var open = authority;
         return open == null ? List.of() : open.problems();
     }

@@ -5,6 +5,7 @@ package io.selvedge.node;
 import io.selvedge.membership.ClusterComponent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.settings.NodeIdentity;
@@ -51,7 +52,7 @@ public interface NodeAuthority extends AutoCloseable {
      * Returns one message for each part of the desired state that was not accepted. The list is
      * empty on nodes that do not read the manifests.
      */
-    List<String> problems();
+    List<Problem> problems();
 
     /** Returns the state of the manifest source, or empty if this node reads no manifests. */
     Optional<IntentSourceState> intentSource();

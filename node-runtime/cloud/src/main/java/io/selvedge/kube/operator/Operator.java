@@ -13,11 +13,11 @@ import io.selvedge.kube.model.LiveKubeObjects;
 import io.selvedge.kube.model.OperatorInputs;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.kube.model.OperatorPlan;
-import io.selvedge.kube.status.NodePollResult;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.node.diagnostics.NodeCheckResult;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -90,7 +90,7 @@ public final class Operator implements ControlLoop.Task {
         /**
          * Polls all nodes over the fabric for their health, and blocks until the results are in.
          */
-        Map<String, NodePollResult.NodeReport> pollNodes();
+        Map<String, NodeCheckResult> pollNodes();
 
         /** Reports why the objects cannot be reconciled. Null clears the error. */
         void reportError(@Nullable String error);
@@ -183,7 +183,7 @@ public final class Operator implements ControlLoop.Task {
                 live.nodesWithPod(pod -> pod.phase() == AgentPod.Phase.RUNNING),
                 withoutKeys);
         var config = host.joinConfig(bareEdges);
-        var pollCache = new ArrayList<Map<String, NodePollResult.NodeReport>>(1);
+        var pollCache = new ArrayList<Map<String, NodeCheckResult>>(1);
         return OperatorPlan.of(
                 facts,
                 config,
@@ -205,19 +205,19 @@ public final class Operator implements ControlLoop.Task {
      * all nodes, because in a large fabric some edge is always offline.
      */
     static AgentRollingUpdate.NodeHealth health(
-            String node, boolean connector, Map<String, NodePollResult.NodeReport> all) {
+            String node, boolean connector, Map<String, NodeCheckResult> all) {
         var report = all.get(node);
         if (report == null || !report.responded()) {
             return AgentRollingUpdate.NodeHealth.UNRESPONSIVE;
         }
-        if (!report.upToDate()
+        if (!report.current()
                 || (report.healthy() == 0 && all.size() > 1)
-                || report.unreachable().stream()
+                || report.unresponsive().stream()
                         .map(all::get)
                         .anyMatch(peer -> peer != null && peer.responded())) {
             return AgentRollingUpdate.NodeHealth.DEGRADED;
         }
-        return report.unreachable().isEmpty() || (connector && 2 * report.healthy() >= all.size())
+        return report.unresponsive().isEmpty() || (connector && 2 * report.healthy() >= all.size())
                 ? AgentRollingUpdate.NodeHealth.HEALTHY
                 : AgentRollingUpdate.NodeHealth.PEERS_OFFLINE;
     }

@@ -15,6 +15,7 @@ import io.selvedge.kube.control.ObjectApplier;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.node.diagnostics.FabricHealth;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.time.Duration;
@@ -275,7 +276,7 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
         }
         polledHealthVersion = healthVersion();
         var answer = nodes.diagnostics().apply(new DiagnosticsRequest.Checks(null));
-        var poll = NodePollResult.parse(answer).orElse(null);
+        var poll = FabricHealth.parse(answer).orElse(null);
         var snapshot = Map.copyOf(objects);
         var calculator =
                 new StatusCalculator(

@@ -2,17 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
-import io.selvedge.kube.status.NodePollResult.NodeReport;
 import io.selvedge.kube.status.StatusCondition.Status;
 import io.selvedge.kube.status.StatusCondition.TunnelCount;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Role;
+import io.selvedge.node.diagnostics.FabricHealth;
+import io.selvedge.node.diagnostics.NodeCheckResult;
+import io.selvedge.node.status.OwnHealth;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
@@ -31,10 +34,14 @@ import org.jspecify.annotations.Nullable;
  * reports them as down. Messages name the nodes that cause a failure, and not their peers.
  *
  * @param locations the locations of all existing objects, such as {@code nodes/edge1}
- * @param poll the nodes' health reports; null if the nodes could not be polled
+ * @param poll the fabric's health; null if the nodes could not be polled
+ * @param reports the results in the poll, by node name
  */
 record StatusCalculator(
-        ClusterIntent desired, Set<String> locations, @Nullable NodePollResult poll) {
+        ClusterIntent desired,
+        Set<String> locations,
+        @Nullable FabricHealth poll,
+        Map<String, NodeCheckResult> reports) {
     private static final int MAX_LISTED_NAMES = 5;
     private static final int MAX_LISTED_CAUSES = 3;
 
@@ -49,6 +56,10 @@ record StatusCalculator(
                     Status.UNKNOWN,
                     "NotPolled",
                     "the nodes cannot be polled for their health at the moment");
+
+    StatusCalculator(ClusterIntent desired, Set<String> locations, @Nullable FabricHealth poll) {
+        this(desired, locations, poll, poll == null ? Map.of() : poll.nodesByName());
+    }
 
     /** Two endpoints that should be able to reach each other, ordered by name. */
     private record EndpointPair(String low, String high) implements Comparable<EndpointPair> {
@@ -99,7 +110,7 @@ record StatusCalculator(
                     conditions.put(ConditionType.ACCEPTED, accepted);
                 }
                 conditions.put(
-                        ConditionType.READY, poll == null ? NOT_POLLED : node(object.name(), poll));
+                        ConditionType.READY, poll == null ? NOT_POLLED : node(object.name()));
             }
             case CLUSTER -> conditions.put(ConditionType.ACCEPTED, accepted(object));
             case GLOBAL_SERVICE -> {
@@ -117,10 +128,9 @@ record StatusCalculator(
         return new AcceptedConditions(desired).of(object, locations);
     }
 
-    private static StatusCondition fabric(NodePollResult poll) {
+    private static StatusCondition fabric(FabricHealth poll) {
         var culprits = culprits(poll, _ -> true);
-        boolean degraded =
-                poll.nodes().values().stream().anyMatch(node -> !node.unreachable().isEmpty());
+        boolean degraded = poll.nodes().stream().anyMatch(node -> !node.unresponsive().isEmpty());
         if (degraded || !culprits.isEmpty()) {
             return new StatusCondition(
                     Status.FALSE,
@@ -128,43 +138,37 @@ record StatusCalculator(
                     describe(culprits, "not all tunnels are healthy"));
         }
         var inconclusive =
-                poll.nodes().entrySet().stream()
-                        .filter(node -> !node.getValue().isConclusive())
-                        .map(node -> node.getKey())
+                poll.nodes().stream()
+                        .filter(node -> !node.isConclusive())
+                        .map(NodeCheckResult::node)
                         .toList();
         return inconclusive.isEmpty() ? allHealthy(null) : inconclusive(inconclusive, null);
     }
 
     /**
-     * Returns one message for each of the selected nodes that is broken, followed by one message
-     * for the nodes that are offline. A node is offline if it does not respond and a peer cannot
-     * reach it, unless that peer is broken and reaches no node at all.
+     * Returns a message for each selected node that is broken, and one for those that are offline.
      */
-    private static List<String> culprits(NodePollResult poll, Predicate<String> selected) {
-        var messages = new ArrayList<String>();
-        var offline = new TreeSet<String>();
-        poll.nodes()
-                .forEach((name, report) -> {
-                    if (report.isCulprit() && selected.test(name)) {
-                        messages.add(name + ": " + report.cause());
-                    }
-                    if (!report.isCulprit() || report.healthy() > 0) {
-                        offline.addAll(report.unreachable());
-                    }
-                });
-        offline.removeIf(name ->
-                !selected.test(name)
-                        || !poll.nodes().containsKey(name)
-                        || responded(poll.nodes().get(name)));
+    private static List<String> culprits(FabricHealth poll, Predicate<NodeCheckResult> selected) {
+        var nodes = poll.nodes().stream().filter(selected).toList();
+        var messages =
+                new ArrayList<>(
+                        nodes.stream()
+                                .filter(NodeCheckResult::isCulprit)
+                                .map(node -> node.node() + ": " + node.cause())
+                                .toList());
+        var offline =
+                nodes.stream()
+                        .map(NodeCheckResult::node)
+                        .filter(poll.offlineNodes()::contains)
+                        .toList();
         if (!offline.isEmpty()) {
-            boolean anyTunnel = poll.nodes().values().stream().anyMatch(node -> node.healthy() > 0);
+            boolean anyTunnel = poll.nodes().stream().anyMatch(node -> node.healthy() > 0);
             messages.add(
                     abbreviate(offline)
                             + ": offline or disconnected"
                             + (anyTunnel
                                     ? ""
-                                    : " (no tunnel works, so also check the public address and"
-                                            + " ports of the connectors)"));
+                                    : " (no tunnel works, so also check the public address and ports of the connectors)"));
         }
         return messages;
     }
@@ -179,14 +183,14 @@ record StatusCalculator(
                         + "; run 'selvedge doctor' for details");
     }
 
-    private static StatusCondition node(String name, NodePollResult poll) {
-        var report = poll.nodes().get(name);
+    private StatusCondition node(String name) {
+        var report = reports.get(name);
         if (report == null) {
             return notJoined(List.of(name), null);
         }
         if (report.isCulprit()) {
             var reason =
-                    report.reason().equals("fault")
+                    report.reason() == OwnHealth.Reason.FAULT
                             ? "NodeFault"
                             : report.healthy() == 0 ? "TunnelsDown" : "TunnelsDegraded";
             return new StatusCondition(Status.FALSE, reason, report.cause());
@@ -194,10 +198,6 @@ record StatusCalculator(
         return report.isConclusive()
                 ? new StatusCondition(Status.TRUE, "TunnelsHealthy", "the node is healthy")
                 : inconclusive(List.of(name), null);
-    }
-
-    private static boolean responded(@Nullable NodeReport node) {
-        return node != null && node.responded();
     }
 
     private StatusCondition community(String name) {
@@ -214,8 +214,7 @@ record StatusCalculator(
                 : community(community, intent, poll);
     }
 
-    private static StatusCondition community(
-            CommunityIntent desired, Intent intent, NodePollResult poll) {
+    private StatusCondition community(CommunityIntent desired, Intent intent, FabricHealth poll) {
         var members = new TreeSet<String>();
         desired.members().forEach(each -> members.add(each.substring(each.indexOf('.') + 1)));
         var connectors = intent.fabric().connectors().keySet();
@@ -237,23 +236,20 @@ record StatusCalculator(
         }
 
         var unreachable = new TreeSet<EndpointPair>();
-        poll.nodes()
-                .forEach((node, report) -> {
-                    var endpoint = connectors.contains(node) ? CONNECTORS : node;
-                    for (var peer :
-                            endpoints.contains(endpoint)
-                                    ? report.unreachable()
-                                    : Set.<String>of()) {
-                        var other = connectors.contains(peer) ? CONNECTORS : peer;
-                        if (endpoints.contains(other) && !other.equals(endpoint)) {
-                            unreachable.add(EndpointPair.of(endpoint, other));
-                        }
-                    }
-                });
-        unreachable.addAll(unreachableViaConnector(endpoints, intent, poll));
+        reports.forEach((node, report) -> {
+            var endpoint = connectors.contains(node) ? CONNECTORS : node;
+            for (var peer :
+                    endpoints.contains(endpoint) ? report.unresponsive() : List.<String>of()) {
+                var other = connectors.contains(peer) ? CONNECTORS : peer;
+                if (endpoints.contains(other) && !other.equals(endpoint)) {
+                    unreachable.add(EndpointPair.of(endpoint, other));
+                }
+            }
+        });
+        unreachable.addAll(unreachableViaConnector(endpoints, intent));
         var reporting = new TreeSet<String>();
         for (var endpoint : endpoints) {
-            var report = poll.nodes().get(endpoint);
+            var report = reports.get(endpoint);
             if (endpoint.equals(CONNECTORS) || (report != null && report.isConclusive())) {
                 reporting.add(endpoint);
             }
@@ -269,7 +265,7 @@ record StatusCalculator(
                         pairs(reporting.size()) - Math.toIntExact(reportedDown));
 
         var missingMembers = new TreeSet<>(members);
-        missingMembers.removeAll(poll.nodes().keySet());
+        missingMembers.removeAll(reports.keySet());
         if (!missingMembers.isEmpty()) {
             return notJoined(missingMembers, tunnels);
         }
@@ -278,14 +274,11 @@ record StatusCalculator(
             unreachable.forEach(pair -> affected.addAll(List.of(pair.low(), pair.high())));
             // Connectors also relay traffic between members. A node whose only problem is the fault
             // of a component is not the cause, unless its own tunnels fail.
-            Predicate<String> involved =
-                    node -> {
-                        var report = poll.nodes().get(node);
-                        return (affected.contains(node) || connectors.contains(node))
-                                && report != null
-                                && !(report.reason().equals("fault")
-                                        && report.unreachable().isEmpty());
-                    };
+            Predicate<NodeCheckResult> involved =
+                    node ->
+                            (affected.contains(node.node()) || connectors.contains(node.node()))
+                                    && !(node.reason() == OwnHealth.Reason.FAULT
+                                            && node.unresponsive().isEmpty());
             return new StatusCondition(
                     Status.FALSE,
                     "TunnelsDegraded",
@@ -294,7 +287,7 @@ record StatusCalculator(
                             "no connectivity between " + abbreviate(unreachable)),
                     tunnels);
         }
-        var known = poll.communities().getOrDefault(desired.name(), Set.of());
+        var known = new TreeSet<>(poll.communities().getOrDefault(desired.name(), List.of()));
         if (!known.equals(members)) {
             return new StatusCondition(
                     Status.UNKNOWN,
@@ -353,18 +346,17 @@ record StatusCalculator(
      * cannot reach a connector. This applies if the cloud uses Flannel or Calico: cloud nodes then
      * have no tunnels to edges, and their traffic passes through the connector.
      */
-    private static List<EndpointPair> unreachableViaConnector(
-            Set<String> endpoints, Intent intent, NodePollResult poll) {
+    private List<EndpointPair> unreachableViaConnector(Set<String> endpoints, Intent intent) {
         var cloud = intent.fabric().cloud();
         if (cloud == null || cloud.cni() == Cni.SELVEDGE) {
             return List.of();
         }
         Predicate<String> lostConnector =
                 endpoint ->
-                        Stream.ofNullable(poll.nodes().get(endpoint))
+                        Stream.ofNullable(reports.get(endpoint))
                                 .anyMatch(report ->
                                         !Collections.disjoint(
-                                                report.unreachable(),
+                                                report.unresponsive(),
                                                 intent.fabric().connectors().keySet()));
         var members =
                 endpoints.stream()

@@ -5,9 +5,9 @@ package io.selvedge.kube.operator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.kube.model.AgentRollingUpdate;
-import io.selvedge.kube.status.NodePollResult;
+import io.selvedge.node.diagnostics.NodeCheckResult;
+import io.selvedge.node.testing.NodeCheckResults;
 import java.util.Map;
-import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -32,20 +32,18 @@ class OperatorTest {
             int healthyTunnels,
             String unresponsivePeers,
             AgentRollingUpdate.NodeHealth expected) {
-        var off = new NodePollResult.NodeReport(false, false, 0, Set.of(), true);
+        var off = NodeCheckResult.withoutResponse("off", "is off");
         var all =
                 Map.of(
                         "it",
-                        new NodePollResult.NodeReport(
-                                true,
-                                true,
+                        NodeCheckResults.of(
+                                "it",
                                 healthyTunnels,
                                 unresponsivePeers.isEmpty()
-                                        ? Set.of()
-                                        : Set.of(unresponsivePeers.split(" ")),
-                                true),
+                                        ? new String[0]
+                                        : unresponsivePeers.split(" ")),
                         "on",
-                        new NodePollResult.NodeReport(true, true, 1, Set.of(), true),
+                        NodeCheckResults.of("on", 1),
                         "off",
                         off,
                         "gone",

@@ -11,14 +11,18 @@ import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.intent.manifest.SampleManifests;
-import io.selvedge.kube.status.NodePollResult.NodeReport;
+import io.selvedge.node.diagnostics.FabricHealth;
+import io.selvedge.node.diagnostics.NodeCheckResult;
+import io.selvedge.node.status.OwnHealth;
+import io.selvedge.node.testing.NodeCheckResults;
+import io.selvedge.paths.PathHealth;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.snakeyaml.engine.v2.api.Load;
@@ -30,7 +34,7 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
  * healthy tunnels unless a test changes its report.
  */
 final class FakeReportingFabric {
-    private final SortedMap<String, NodeReport> nodes = new TreeMap<>();
+    private final SortedMap<String, NodeCheckResult> nodes = new TreeMap<>();
     private final Map<String, DeclaredObjects.Snapshot> objects = new TreeMap<>();
     private Set<String> propagatedMembers = Set.of("node0", "node1", "node2", "node3");
 
@@ -72,12 +76,7 @@ final class FakeReportingFabric {
     void report(String node, int peers, String... unresponsivePeers) {
         nodes.put(
                 node,
-                new NodeReport(
-                        true,
-                        true,
-                        peers - unresponsivePeers.length,
-                        new TreeSet<>(List.of(unresponsivePeers)),
-                        true));
+                NodeCheckResults.of(node, peers - unresponsivePeers.length, unresponsivePeers));
     }
 
     /** Attributes a problem to a node, in addition to the node's last report. */
@@ -85,18 +84,14 @@ final class FakeReportingFabric {
         nodes.computeIfPresent(
                 node,
                 (_, last) ->
-                        new NodeReport(
-                                true,
-                                true,
-                                last.healthy(),
-                                last.unreachable(),
-                                true,
-                                reason,
+                        last.withHealth(
+                                PathHealth.DEGRADED,
+                                OwnHealth.Reason.valueOf(reason.toUpperCase(Locale.ROOT)),
                                 cause));
     }
 
     void makeUnresponsive(String node) {
-        nodes.put(node, new NodeReport(false, false, 0, Set.of(), true));
+        nodes.put(node, NodeCheckResult.withoutResponse(node, "is off"));
     }
 
     void removeReport(String node) {
@@ -129,7 +124,12 @@ final class FakeReportingFabric {
         return new StatusCalculator(
                 desired(),
                 objects.keySet(),
-                new NodePollResult(nodes, new HashMap<>(Map.of("line-1", propagatedMembers))));
+                new FabricHealth(
+                        List.copyOf(nodes.values()),
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        Map.of("line-1", List.copyOf(propagatedMembers))));
     }
 
     /**

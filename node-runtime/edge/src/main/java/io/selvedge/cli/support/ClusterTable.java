@@ -8,18 +8,12 @@ import io.selvedge.model.EnumNames;
 import io.selvedge.node.diagnostics.ClustersReply;
 import io.selvedge.node.diagnostics.RemoteClusterReport;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /** Formats the remote clusters of a reply. */
 public record ClusterTable(List<RemoteClusterReport> clusters) {
 
     public static ClusterTable of(JsonFieldReader response) {
         return new ClusterTable(Json.fromTree(response.fields(), ClustersReply.class).clusters());
-    }
-
-    /** Returns whether some cluster should be reachable but is not. */
-    public boolean hasFailure() {
-        return clusters.stream().anyMatch(cluster -> cluster.failed());
     }
 
     /** Returns the table after an empty line, or an empty string if there are no clusters. */
@@ -57,17 +51,10 @@ public record ClusterTable(List<RemoteClusterReport> clusters) {
         return edges.isEmpty() ? "" : "\n" + table.toCompactString();
     }
 
-    /** Returns a line for each problem. Errors start with '!', and warnings with '-'. */
+    /** Returns a line for each problem. */
     public String findings() {
-        return clusters.stream()
-                .filter(cluster -> cluster.problem() != null)
-                .map(cluster -> "%s %s\n".formatted(cluster.failed() ? "!" : "-", finding(cluster)))
-                .collect(Collectors.joining());
-    }
-
-    /** Returns whether {@link #findings} already contains a node's warning. */
-    public boolean contains(String warning) {
-        return clusters.stream().anyMatch(cluster -> finding(cluster).equals(warning));
+        return Terminal.problems(
+                clusters.stream().flatMap(each -> each.toProblem().stream()).toList());
     }
 
     /**
@@ -77,10 +64,6 @@ public record ClusterTable(List<RemoteClusterReport> clusters) {
         return cluster.membership() == RemoteClusterStatus.Membership.JOINED
                 ? cluster.state()
                 : EnumNames.lower(cluster.membership());
-    }
-
-    private static String finding(RemoteClusterReport cluster) {
-        return "cluster %s: %s".formatted(cluster.name(), cluster.problem());
     }
 
     private static String path(RemoteClusterReport cluster) {

@@ -3,6 +3,7 @@
 package io.selvedge.cli.support;
 
 import io.selvedge.json.Json;
+import io.selvedge.model.Problem;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -63,5 +64,12 @@ public record JsonFieldReader(Map<?, ?> fields) {
     /** Returns this object as JSON on a single line. */
     public String line() {
         return Json.write(fields);
+    }
+
+    /** Returns the field {@code problems}. */
+    public List<Problem> problems() {
+        return objects("problems").stream()
+                .map(each -> Json.fromTree(each.fields(), Problem.class))
+                .toList();
     }
 }

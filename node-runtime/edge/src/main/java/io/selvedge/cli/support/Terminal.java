@@ -2,13 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.support;
 
+import io.selvedge.model.Problem;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.TimeZone;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,5 +108,12 @@ public final class Terminal {
         // run time.
         int offset = TimeZone.getDefault().getOffset(instant.toEpochMilli()) / 1_000;
         return TIME_FORMAT.format(instant.atOffset(ZoneOffset.ofTotalSeconds(offset)));
+    }
+
+    /** Returns a line for each problem. Errors start with '!', and warnings with '-'. */
+    public static String problems(List<Problem> problems) {
+        return problems.stream()
+                .map(each -> (each.isError() ? "! " : "- ") + each + "\n")
+                .collect(Collectors.joining());
     }
 }

@@ -4,13 +4,14 @@ package io.selvedge.node.diagnostics;
 
 import io.selvedge.node.health.RelayDropTracer;
 import io.selvedge.node.status.OwnHealth;
+import io.selvedge.node.status.OwnHealth.Reason;
+import io.selvedge.paths.PathHealth;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -41,7 +42,7 @@ final class CulpritFinder {
     CulpritFinder(Collection<NodeCheckResult> results, Set<String> connectors) {
         this.connectors = connectors;
         results.stream()
-                .filter(result -> result.problem() == null)
+                .filter(NodeCheckResult::responded)
                 .forEach(result -> responding.put(result.node(), result));
         for (var result : responding.values()) {
             for (var peer : result.unresponsive()) {
@@ -74,41 +75,32 @@ final class CulpritFinder {
         }
     }
 
-    /** Returns the health of a node after the unhealthy tunnels have been attributed. */
-    NodeCheckResult.Verdict verdict(NodeCheckResult result) {
-        var own = result.own();
-        if (result.problem() != null) {
-            return own;
+    /** Returns a node's result after the unhealthy tunnels have been attributed. */
+    NodeCheckResult attribute(NodeCheckResult result) {
+        if (result.reason() == Reason.ISOLATED && hasFailedConnector(result)) {
+            return result.withHealth(PathHealth.HEALTHY, Reason.NONE, "");
         }
-        if (own.is(OwnHealth.Reason.ISOLATED) && hasFailedConnector(result)) {
-            return NodeCheckResult.Verdict.HEALTHY;
+        if (result.health() != PathHealth.HEALTHY) {
+            return result;
         }
         var peers = blamed.get(result.node());
-        if (!own.equals(NodeCheckResult.Verdict.HEALTHY)) {
-            return own;
-        }
         if (peers == null) {
-            return unexplainedEdgesFault(result).orElse(own);
+            // A cloud agent that reaches no edge is broken, unless a connector explains the
+            // failure.
+            return result.fault(OwnHealth.EDGES_FAULT)
+                    .filter(_ -> respondingConnectors().noneMatch(this::explainsEdgesFault))
+                    .map(fault ->
+                            result.withHealth(PathHealth.DEGRADED, Reason.FAULT, fault.toString()))
+                    .orElse(result);
         }
-        if (result.health().equals("unknown")) {
-            return NodeCheckResult.Verdict.UNKNOWN;
+        if (result.healthWithPeers() == PathHealth.UNKNOWN) {
+            return result.withHealth(PathHealth.UNKNOWN, Reason.NONE, "");
         }
-        var first = peers.iterator().next();
-        return new NodeCheckResult.Verdict(
-                result.health().equals("down") ? "down" : "degraded",
-                "tunnels",
+        return result.withHealth(
+                result.healthWithPeers() == PathHealth.DOWN ? PathHealth.DOWN : PathHealth.DEGRADED,
+                Reason.TUNNELS,
                 "pod traffic fails on %d of its tunnels; run 'selvedge why-not %s %s'"
-                        .formatted(peers.size(), result.node(), first));
-    }
-
-    /**
-     * Attributes a cloud agent's failure to reach the edges to the agent, unless a connector drops
-     * relayed traffic or has an unhealthy tunnel to a node that responds.
-     */
-    private Optional<NodeCheckResult.Verdict> unexplainedEdgesFault(NodeCheckResult result) {
-        return result.fault(OwnHealth.EDGES_FAULT)
-                .filter(_ -> respondingConnectors().noneMatch(this::explainsEdgesFault))
-                .map(NodeCheckResult.Verdict::ofFault);
+                        .formatted(peers.size(), result.node(), peers.iterator().next()));
     }
 
     private boolean explainsEdgesFault(NodeCheckResult connector) {
@@ -129,12 +121,12 @@ final class CulpritFinder {
 
     private boolean isIsolated(String node) {
         var result = responding.get(node);
-        return result != null && result.own().is(OwnHealth.Reason.ISOLATED);
+        return result != null && result.reason() == Reason.ISOLATED;
     }
 
     private boolean blocks(String node) {
         var result = responding.get(node);
-        return result != null && result.own().is(OwnHealth.Reason.BLOCKED);
+        return result != null && result.reason() == Reason.BLOCKED;
     }
 
     private Set<String> peers(String node) {
@@ -149,12 +141,12 @@ final class CulpritFinder {
      */
     private int tieBreaker(String node) {
         var result = Objects.requireNonNull(responding.get(node));
-        if (result.own().is(OwnHealth.Reason.FAULT)) {
+        if (result.reason() == Reason.FAULT) {
             return 3;
         }
         if (!connectors.contains(node)) {
             return result.unresponsive().isEmpty() ? 0 : 1;
         }
-        return result.healthyTunnels() == 0 && peers(node).size() > 1 ? 2 : -1;
+        return result.healthy() == 0 && peers(node).size() > 1 ? 2 : -1;
     }
 }

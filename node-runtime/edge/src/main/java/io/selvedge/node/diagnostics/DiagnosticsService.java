@@ -8,6 +8,7 @@ import io.selvedge.explain.GrantDigest;
 import io.selvedge.json.Json;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Checks;
@@ -29,9 +30,7 @@ import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.paths.PeerPath;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Comparator;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -56,7 +55,7 @@ public final class DiagnosticsService {
     private final PingService pings;
     private final NodePairDiagnostics pairs;
     private final PodConnectionDiagnostics connections;
-    private final Supplier<List<String>> problems;
+    private final Supplier<List<Problem>> problems;
     private final NodeQueryRouter queryRouter;
 
     /**
@@ -64,7 +63,7 @@ public final class DiagnosticsService {
      *
      * @param absenceReason returns the reason why the named node is not currently part of the
      *     fabric, or empty if no reason is known
-     * @param problems returns one message for each part of the desired state that the authority did
+     * @param problems returns a problem for each part of the desired state that the authority did
      *     not accept
      */
     public DiagnosticsService(
@@ -73,7 +72,7 @@ public final class DiagnosticsService {
             EchoSender echoSender,
             PortTester portTester,
             Function<String, Optional<String>> absenceReason,
-            Supplier<List<String>> problems) {
+            Supplier<List<Problem>> problems) {
         this.problems = problems;
         var nodeResolver = new NodeNameResolver(absenceReason);
         this.statusRegistry = statusRegistry;
@@ -190,8 +189,7 @@ public final class DiagnosticsService {
             case Check(var revision) ->
                     Json.write(
                             NodeCheckResult.local(
-                                            name(state, self), statusRegistry, state, revision)
-                                    .fields());
+                                    name(state, self), statusRegistry, state, revision));
             case FlightRecord() ->
                     FlightRecordWriter.answer(
                             statusRegistry.flightRecorder().of(name(state, senderNode)));
@@ -225,46 +223,17 @@ public final class DiagnosticsService {
                                 Duration.ofSeconds(4));
     }
 
-    /** Collects the check results of all nodes, in the format of {@code checks.schema.json}. */
-    private Map<String, @Nullable Object> checks(ViewAndPlan state, QueryDeadline deadline) {
-        var body = new LinkedHashMap<String, @Nullable Object>();
+    private FabricHealth checks(ViewAndPlan state, QueryDeadline deadline) {
         var results =
-                remoteNodes.queryAll(
-                        state,
-                        deadline,
-                        node -> check(state, node, GrantDigest.of(state.view(), node)));
-        var settings = state.view().settings();
-        var connectors = new HashSet<String>();
-        if (settings != null) {
-            for (var node : settings.payload().connectors().keySet()) {
-                var grant = state.view().grant(node);
-                if (grant != null) {
-                    connectors.add(grant.payload().name());
-                }
-            }
-        }
-        var culprits = new CulpritFinder(results, connectors);
-        body.put(
-                "nodes",
-                results.stream()
-                        .sorted(Comparator.comparing(NodeCheckResult::node))
-                        .map(result -> result.fields(culprits.verdict(result)))
-                        .toList());
-        var view = state.view();
-        var communities = new LinkedHashMap<String, List<String>>();
-        for (var community : view.communities().keySet()) {
-            communities.put(
-                    community,
-                    view.members(community).stream().map(node -> name(state, node)).toList());
-        }
-        body.put("communities", communities);
-        body.put("clusters", RemoteClusterReport.ofFabric(statusRegistry));
-        body.put("problems", problems.get());
-        var policies = PolicyFindings.of(statusRegistry, view, results);
-        body.put("policyErrors", policies.errors());
-        body.put("policyWarnings", policies.warnings());
-        body.put("pending", deadline.pending());
-        return body;
+                new ArrayList<>(
+                        remoteNodes.queryAll(
+                                state,
+                                deadline,
+                                node -> check(state, node, GrantDigest.of(state.view(), node))));
+        deadline.pending()
+                .forEach(name ->
+                        results.add(NodeCheckResult.withoutResponse(name, "did not respond")));
+        return FabricHealth.of(statusRegistry, state.view(), results, problems.get());
     }
 
     /** Lists the nodes that have not applied all records that they should receive. */
@@ -279,9 +248,9 @@ public final class DiagnosticsService {
             if (!result.current()) {
                 outdated.put(
                         result.node(),
-                        Objects.requireNonNullElse(
-                                result.problem(),
-                                "the node has not received or applied the latest records"));
+                        result.responded()
+                                ? "the node has not received or applied the latest records"
+                                : result.queryFailure());
             }
         }
         return new ConvergenceReply(results.size(), outdated);
@@ -298,9 +267,9 @@ public final class DiagnosticsService {
                         state,
                         node,
                         new Check(revision),
-                        Map.class,
-                        reply -> NodeCheckResult.of(name, new UntrustedReply(reply)),
-                        why -> NodeCheckResult.unresponsive(name, name + " " + why));
+                        NodeCheckResult.class,
+                        reply -> reply.sentBy(name),
+                        why -> NodeCheckResult.withoutResponse(name, why));
     }
 
     private ViewAndPlan state() {

@@ -7,6 +7,7 @@ import static io.selvedge.model.EnumNames.lower;
 import io.selvedge.explain.RemoteClusterStatus;
 import io.selvedge.explain.TranslatedPrefix;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.paths.ClusterPath;
@@ -15,6 +16,8 @@ import io.selvedge.replication.trust.RemoteEdges;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -96,15 +99,16 @@ public record RemoteClusterReport(
      * Returns a connector's warnings about the clusters and remote connectors that it does not
      * reach. Only a connector knows the cause, and other nodes would merely repeat the symptom.
      */
-    static List<String> warnings(StatusRegistry statusRegistry, ViewAndPlan state) {
-        var warnings = new ArrayList<String>();
+    static List<Problem> warnings(StatusRegistry statusRegistry, ViewAndPlan state) {
+        var warnings = new ArrayList<Problem>();
         var planned = state.plan().clusterPaths();
         for (var path : statusRegistry.clusters().paths().values()) {
             if (!planned.connector() || !planned.clusters().containsKey(path.name())) {
                 continue;
             }
             if (path.problem() != null) {
-                warnings.add("cluster %s: %s".formatted(path.name(), path.problem()));
+                warnings.add(
+                        Problem.warning("cluster %s: %s".formatted(path.name(), path.problem())));
             } else {
                 var failed =
                         path.tunnels().stream()
@@ -113,12 +117,14 @@ public record RemoteClusterReport(
                                 .toList();
                 if (!failed.isEmpty()) {
                     warnings.add(
-                            "cluster %s is reachable, but there is no healthy tunnel to %s; check that the remote connector is running and that one end accepts IKE on its public address"
-                                    .formatted(path.name(), String.join(", ", failed)));
+                            Problem.warning(
+                                    "cluster %s is reachable, but there is no healthy tunnel to %s"
+                                            .formatted(path.name(), String.join(", ", failed)),
+                                    "check that the remote connector is running and that one end accepts IKE on its public address"));
                 }
             }
         }
-        return warnings;
+        return warnings.stream().map(each -> each.withCode("cluster")).toList();
     }
 
     private static RemoteClusterReport of(
@@ -201,5 +207,22 @@ public record RemoteClusterReport(
                 state.connector(),
                 state.healthy() ? "healthy" : endpoint == null ? "down" : "unresponsive",
                 endpoint == null ? null : endpoint.address());
+    }
+
+    /** Returns the cluster's problem, which is an error if the cluster should be reachable. */
+    public Optional<Problem> toProblem() {
+        return problem == null && !failed
+                ? Optional.empty()
+                : Optional.of(
+                        new Problem(
+                                "cluster",
+                                failed ? Problem.Severity.ERROR : Problem.Severity.WARNING,
+                                "clusters/" + name,
+                                "cluster %s: %s"
+                                        .formatted(
+                                                name,
+                                                Objects.requireNonNullElse(
+                                                        problem, "it is unreachable")),
+                                ""));
     }
 }

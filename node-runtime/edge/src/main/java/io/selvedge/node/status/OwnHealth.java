@@ -47,7 +47,11 @@ public record OwnHealth(PathHealth health, Reason reason, List<Problem> problems
          * The node reaches no connector and no peer at another site. The node cannot determine
          * whether its uplink or the connectors have failed.
          */
-        ISOLATED
+        ISOLATED,
+        /** The results of all nodes attribute failed tunnels to this node. */
+        TUNNELS,
+        /** The node did not respond to a query. */
+        UNRESPONSIVE
     }
 
     public OwnHealth {

@@ -11,8 +11,12 @@ public final class AnswerParsers {
     public static void read(String text) {
         var _ = PeerRequest.parse(text);
         var tree = Json.parseUntrusted(text);
-        var reply = new UntrustedReply(tree);
-        NodeCheckResult.of("a", reply).fields();
+        try {
+            Json.write(Json.fromTree(tree, NodeCheckResult.class).sentBy("a"));
+            return;
+        } catch (IllegalArgumentException otherReply) {
+            /* The text may be a path instead. */
+        }
         Json.write(Json.fromTree(tree, PathExplanation.class));
     }
 }

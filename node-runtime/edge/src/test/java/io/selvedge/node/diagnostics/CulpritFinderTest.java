@@ -4,7 +4,12 @@ package io.selvedge.node.diagnostics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.Problem;
+import io.selvedge.node.status.OwnHealth;
+import io.selvedge.node.testing.NodeCheckResults;
+import io.selvedge.paths.PathHealth;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -27,7 +32,7 @@ class CulpritFinderTest {
 
     @Test
     void blamesOnlyOfflineNode() {
-        results.put("e3", NodeCheckResult.unresponsive("e3", "timeout"));
+        results.put("e3", NodeCheckResult.withoutResponse("e3", "timeout"));
         List.of("c", "e1", "e2").forEach(node -> report(node, "none", "e3"));
         assertThat(unhealthy()).containsExactly("e3");
     }
@@ -65,17 +70,14 @@ class CulpritFinderTest {
     }
 
     @Test
-    void ignoresTunnelErrorsInReplyOfEarlierRelease() {
-        var reply = "{\"health\":\"degraded\",\"errors\":[\"tunnel to e3: down\"%s]}";
-        assertThat(NodeCheckResult.of("e1", UntrustedReply.parse(reply.formatted(""))).own())
-                .isEqualTo(NodeCheckResult.Verdict.HEALTHY);
-        var faulty = UntrustedReply.parse(reply.formatted(",\"cni: missing\""));
-        assertThat(NodeCheckResult.of("e1", faulty).own().cause()).isEqualTo("cni: missing");
-    }
-
-    @Test
     void blamesCloudAgentThatReachesNoEdgeOnlyIfNoOtherNodeExplainsIt() {
-        reply("agent", "\"errors\":[\"edges: pods cannot reach edges\"]");
+        results.put(
+                "agent",
+                NodeCheckResults.of(
+                        "agent",
+                        0,
+                        List.of(),
+                        List.of(Problem.error("pods cannot reach edges").withCode("edges"))));
         assertThat(unhealthy()).containsExactly("agent");
 
         report("c", "none", "e1");
@@ -83,43 +85,36 @@ class CulpritFinderTest {
         assertThat(unhealthy()).containsExactly("e1");
 
         report("e1", "none");
-        var relay = UntrustedReply.parse("{\"errors\":[\"relay: chain FORWARD\"]}");
-        results.put("c", NodeCheckResult.of("c", relay));
+        results.put(
+                "c",
+                NodeCheckResults.of(
+                                "c",
+                                0,
+                                List.of(),
+                                List.of(Problem.error("chain FORWARD").withCode("relay")))
+                        .withHealth(
+                                PathHealth.DEGRADED,
+                                OwnHealth.Reason.FAULT,
+                                "relay: chain FORWARD"));
         assertThat(unhealthy()).containsExactly("c");
     }
 
-    private void reply(String node, String fields) {
-        var json = "{\"ownHealth\":\"healthy\",\"reason\":\"none\",%s}".formatted(fields);
-        results.put(node, NodeCheckResult.of(node, UntrustedReply.parse(json)));
-    }
-
     private void report(String node, String reason, String... failed) {
+        var result = NodeCheckResults.of(node, 3 - failed.length, failed);
         results.put(
                 node,
-                new NodeCheckResult(
-                        node,
-                        true,
-                        failed.length == 0 ? "healthy" : "degraded",
-                        3 - failed.length,
-                        3,
-                        null,
-                        List.of(failed),
-                        List.of(),
-                        List.of(),
-                        null,
-                        reason.equals("none")
-                                ? NodeCheckResult.Verdict.HEALTHY
-                                : new NodeCheckResult.Verdict("down", reason, "a cause"),
-                        null,
-                        false,
-                        null,
-                        null));
+                reason.equals("none")
+                        ? result
+                        : result.withHealth(
+                                PathHealth.DOWN,
+                                OwnHealth.Reason.valueOf(reason.toUpperCase(Locale.ROOT)),
+                                "a cause"));
     }
 
     private List<String> unhealthy() {
         var finder = new CulpritFinder(results.values(), Set.of("c"));
         return results.values().stream()
-                .filter(result -> !finder.verdict(result).health().equals("healthy"))
+                .filter(result -> finder.attribute(result).health() != PathHealth.HEALTHY)
                 .map(NodeCheckResult::node)
                 .toList();
     }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.driver.PortTester;
+import io.selvedge.json.Json;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.JsonSchemas;
@@ -109,10 +110,15 @@ class DiagnosticsServiceTest {
         frozen.add(fabric.address(1));
         var checks = parse(cloud.answer("/v1/checks?within=0")).get("body");
         assertThat(JsonSchemas.violations("checks.schema.json", checks.toString())).isEmpty();
-        assertThat(checks.findValuesAsText("node")).containsExactly("node0");
-        assertThat(checks.get("pending")).hasSize(3);
-        assertThat(parse(cloud.answer("/v1/checks?within=2000")).at("/body/pending"))
-                .hasToString("[\"node1\"]");
+        assertThat(Json.read(checks.toString(), FabricHealth.class).nodes())
+                .map(NodeCheckResult::responded)
+                .containsExactly(true, false, false, false);
+        assertThat(
+                        FabricHealth.parse(cloud.answer(new DiagnosticsRequest.Checks(2_000)))
+                                .orElseThrow()
+                                .nodes())
+                .map(NodeCheckResult::queryFailure)
+                .containsExactly("", "node1 did not respond", "", "");
 
         var body = parse(cloud.answer("/v1/explain?from=node1&to=node2&within=1")).get("body");
         assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
@@ -279,7 +285,7 @@ class DiagnosticsServiceTest {
         assertThat(JsonSchemas.violations("checks.schema.json", body.toString())).isEmpty();
         assertThat(body.at("/nodes")).hasSize(4);
         assertThat(body.at("/nodes/1/current").booleanValue()).isTrue();
-        assertThat(body.at("/nodes/3/problem").textValue()).contains("is not responding");
+        assertThat(body.at("/nodes/3/cause").textValue()).contains("is not responding");
         assertThat(body.at("/nodes/1/unresponsive"))
                 .as("tunnels that have not been probed are not reported as healthy")
                 .hasToString("[\"node0\",\"node2\",\"node3\"]");
@@ -300,8 +306,8 @@ class DiagnosticsServiceTest {
                         (_, _, _, _, _) -> PortTester.Result.NO_REPLY,
                         _ -> Optional.empty(),
                         List::of);
-        assertThat(parse(starting.answer("/v1/checks")).at("/body/nodes/1/problem"))
-                .hasToString("\"node1 cannot be queried: it is starting\"");
+        assertThat(parse(starting.answer("/v1/checks")).at("/body/nodes/1/cause"))
+                .hasToString("\"cannot be queried: it is starting\"");
     }
 
     @Test

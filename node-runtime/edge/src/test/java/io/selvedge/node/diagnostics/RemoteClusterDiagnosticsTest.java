@@ -15,6 +15,7 @@ import io.selvedge.driver.PortTester;
 import io.selvedge.json.Json;
 import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RemoteEdgeTunnels;
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.StatusRegistry;
@@ -192,9 +193,10 @@ class RemoteClusterDiagnosticsTest {
 
     @Test
     void doctorListsClustersWithoutBlamingNode() throws IOException {
-        var before = query(new DiagnosticsRequest.Checks(null)).objects("nodes").getFirst();
-        assertThat(ClusterTable.of(query(new DiagnosticsRequest.Checks(null))).hasFailure())
-                .isFalse();
+        var before =
+                Json.fromTree(
+                        query(new DiagnosticsRequest.Checks(null)).fields(), FabricHealth.class);
+        assertThat(before.problems()).noneMatch(Problem::isError);
         route("shanghai", ClusterRoutes.State.DOWN);
         remove(SUZHOU);
 
@@ -202,7 +204,8 @@ class RemoteClusterDiagnosticsTest {
 
         assertThat(JsonSchemas.violations("checks.schema.json", checks.line())).isEmpty();
         var clusters = ClusterTable.of(checks);
-        assertThat(clusters.hasFailure()).isTrue();
+        var health = Json.fromTree(checks.fields(), FabricHealth.class);
+        assertThat(health.problems()).anyMatch(Problem::isError);
         assertThat(clusters.table())
                 .containsPattern("berlin +direct +to cloud1 +current")
                 .containsPattern("shanghai +down +none .* 10 min old")
@@ -212,10 +215,12 @@ class RemoteClusterDiagnosticsTest {
                         "! cluster shanghai: no tunnel",
                         "- cluster suzhou: the host has removed",
                         "cluster invite suzhou");
-        var connector = checks.objects("nodes").getFirst();
-        assertThat(connector.text("health")).isEqualTo(before.text("health"));
-        assertThat(connector.texts("errors")).isEmpty();
-        assertThat(connector.texts("warnings")).singleElement().matches(clusters::contains);
+        var connector = health.nodes().getFirst();
+        assertThat(connector.health()).isEqualTo(before.nodes().getFirst().health());
+        assertThat(connector.problems()).singleElement().matches(each -> !each.isError());
+        assertThat(health.allProblems())
+                .filteredOn(each -> each.message().contains("cluster shanghai"))
+                .hasSize(1);
     }
 
     private void route(String cluster, ClusterRoutes.State state) {
