@@ -97,7 +97,10 @@ public record FabricStatus(
             String detail,
             Instant since,
             @Nullable String cause,
-            @Nullable Instant until) {}
+            @Nullable Instant until) {
+        /** The detail of a direct path over the LAN. */
+        public static final String ON_LAN = "on the LAN";
+    }
 
     /** The status of a Community, with the names of its member nodes. */
     public record Community(String name, Instant since, List<String> members) {}

@@ -90,7 +90,7 @@ final class TunnelEventMapper {
     private static String describe(PathKind path) {
         return switch (path) {
             case DIRECT -> "direct";
-            case LAN -> "on the LAN";
+            case LAN -> FabricStatus.End.ON_LAN;
             case RELAY -> "by a relay";
             case NONE -> "";
         };

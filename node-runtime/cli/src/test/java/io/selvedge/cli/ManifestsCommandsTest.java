@@ -533,7 +533,17 @@ class ManifestsCommandsTest {
     }
 
     private static Map<String, Object> healthyNode(String node) {
-        return Map.of("node", node, "current", true, "health", "healthy");
+        return Map.of(
+                "node",
+                node,
+                "current",
+                true,
+                "health",
+                "healthy",
+                "reason",
+                "none",
+                "healthWithPeers",
+                "healthy");
     }
 
     private static String desiredHash() {

@@ -7,6 +7,7 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects.Rejection;
 import io.selvedge.intent.DeclaredObjects.Snapshot;
+import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.directory.ManifestChange;
@@ -50,7 +51,7 @@ record StoredClusterObjects(List<DeclaredObject> objects) {
     /** Turns the error for a kind such as Deployment into a warning, as Kubernetes accepts it. */
     private static Rejection ignoreOtherKind(Rejection rejection) {
         var error = rejection.error();
-        if (!rejection.key().isEmpty() || !error.problem().startsWith("kind '")) {
+        if (!rejection.key().isEmpty() || error.category() != ManifestError.Category.UNKNOWN_KIND) {
             return rejection;
         }
         var location =

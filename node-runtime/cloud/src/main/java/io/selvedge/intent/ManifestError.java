@@ -35,6 +35,8 @@ public record ManifestError(
     public enum Category {
         /** The manifest is invalid, so commands that validate manifests reject it. */
         INVALID,
+        /** The manifest is invalid, because Selvedge does not know its kind. */
+        UNKNOWN_KIND,
         /** The manifest is valid and may be applied, but a part of it has no effect. */
         WARNING,
         /** A change is not applied until a user confirms it. */

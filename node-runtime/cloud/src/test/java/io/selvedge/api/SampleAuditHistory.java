@@ -94,7 +94,7 @@ public final class SampleAuditHistory {
             case DiagnosticsRequest.Service _ ->
 """
 {"status":200,"body":{"service":"shop/till","from":"edge1","version":"1.42","podSource":"the runtime","notes":[],
- "ports":[{"at":"10.96.7.7:80/TCP","rule":"site","more":0,"endpoints":[{"pod":"till-0","cluster":"","node":"edge2",
+ "ports":[{"at":"10.96.7.7:80/TCP","external":false,"rule":"site","more":0,"endpoints":[{"pod":"till-0","cluster":"","node":"edge2",
  "address":"10.244.2.7:8080","verdict":"chosen","why":"through a tunnel, round trip up to 4 ms","since":null}]}]}}
 """;
             case DiagnosticsRequest.Resolve _ ->

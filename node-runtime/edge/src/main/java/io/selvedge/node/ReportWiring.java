@@ -71,10 +71,12 @@ final class ReportWiring {
      */
     void operation(DriverOperationCounter.Operation operation) {
         if (operation.isDrift()) {
-            var cause = operation.cause().substring(DriverOperationCounter.DRIFT_PREFIX.length());
+
             queue.offer(
                     new Report.DriftRepaired(
-                            operation.driver(), operation.count(), ReportCause.of(cause)));
+                            operation.driver(),
+                            operation.count(),
+                            ReportCause.of(operation.cause())));
         }
     }
 

@@ -3,6 +3,7 @@
 package io.selvedge.cli.connectivity;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.kube.client.KubeApiClient;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -189,8 +190,9 @@ record ConnectivityFacts(
                                 tunnel.path("low").asText(),
                                 tunnel.path("high").asText(),
                                 tunnel.path("state").asText(),
-                                tunnel.path("ends").findValuesAsText("detail").stream()
-                                        .anyMatch(detail -> detail.contains("LAN"))));
+                                tunnel.path("ends")
+                                        .findValuesAsText("detail")
+                                        .contains(FabricStatus.End.ON_LAN)));
             }
         }
         return tunnels;

@@ -195,14 +195,17 @@ public final class ManifestReader {
         var expected = ManifestObject.KINDS.get(kind.text());
         if (expected == null) {
             var suggestions = DidYouMean.suggestions(kind.text(), ManifestObject.KINDS.keySet());
-            return kind.fault(
-                    "kind '%s' of %s is not supported by Selvedge"
-                            .formatted(kind.text(), apiVersion.text()),
-                    suggestions.isEmpty()
-                            ? "use Fabric, Node, Community, Service, EndpointSlice, ServiceExport, Cluster,"
-                                    + " NetworkPolicy, ClusterNetworkPolicy, Namespace or Pod,"
-                                    + " or move the document out of this directory"
-                            : DidYouMean.question(suggestions));
+            var error =
+                    kind.fault(
+                                    "kind '%s' of %s is not supported by Selvedge"
+                                            .formatted(kind.text(), apiVersion.text()),
+                                    suggestions.isEmpty()
+                                            ? "use Fabric, Node, Community, Service, EndpointSlice, ServiceExport, Cluster,"
+                                                    + " NetworkPolicy, ClusterNetworkPolicy, Namespace or Pod,"
+                                                    + " or move the document out of this directory"
+                                            : DidYouMean.question(suggestions))
+                            .error();
+            return new ManifestException(error.as(ManifestError.Category.UNKNOWN_KIND));
         }
         return apiVersion.fault(
                 "'%s' is not the supported apiVersion for %s"

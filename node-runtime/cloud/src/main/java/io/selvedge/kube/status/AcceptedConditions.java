@@ -159,10 +159,7 @@ record AcceptedConditions(ClusterIntent desired) {
                     .getOrDefault(community.name(), new TreeSet<>())
                     .stream()
                     .filter(member -> !member.startsWith(intent.fabric().cluster() + "."))
-                    .filter(member ->
-                            desired.errors().stream()
-                                    .noneMatch(error ->
-                                            error.problem().contains("member " + member + " ")))
+                    .filter(member -> !desired.hasMemberError(location, member))
                     .forEach(members::add);
             return members.isEmpty()
                     ? "No member is in effect."

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -176,5 +177,23 @@ record ClusterIntent(
 
     private boolean contains(DeclaredObject object) {
         return declarations.stream().anyMatch(kind -> object.equals(kind.get(object.title())));
+    }
+
+    /** Returns whether the Community at a location has an error at one of its members. */
+    boolean hasMemberError(String location, String member) {
+        return declarations.stream()
+                .flatMap(kind -> kind.values().stream())
+                .flatMap(each ->
+                        each instanceof OfCommunity community
+                                        && each.location().file().equals(location)
+                                ? community.members().stream()
+                                : Stream.empty())
+                .anyMatch(each ->
+                        each.value().equals(member)
+                                && errors.stream()
+                                        .anyMatch(error ->
+                                                error.file().equals(location)
+                                                        && error.field()
+                                                                .equals(each.location().field())));
     }
 }

@@ -77,8 +77,7 @@ public final class ServiceCommand implements Callable<Integer> {
      * expected to have no endpoint for that traffic.
      */
     private static boolean lacksEndpoint(ServiceReply.Port port) {
-        return Set.of("refused", "kube-proxy").contains(port.rule())
-                && !port.at().endsWith("from outside");
+        return Set.of("refused", "kube-proxy").contains(port.rule()) && !port.external();
     }
 
     private static String text(ServiceReply answer) {

@@ -163,7 +163,11 @@ record ImportDiagnostics(
         for (var each : described) {
             ports.add(
                     new ServiceReply.Port(
-                            name + " at " + each.at(), each.rule(), each.more(), each.endpoints()));
+                            name + " at " + each.at(),
+                            each.external(),
+                            each.rule(),
+                            each.more(),
+                            each.endpoints()));
         }
         return !described.isEmpty();
     }
@@ -207,6 +211,7 @@ record ImportDiagnostics(
         }
         return new ServiceReply.Port(
                 name,
+                false,
                 all.stream().anyMatch(DnsRankedEndpoint::isWorking) ? rule : "refused",
                 all.size() - endpoints.size(),
                 endpoints);

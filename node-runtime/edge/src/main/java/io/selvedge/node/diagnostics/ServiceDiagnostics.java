@@ -283,26 +283,25 @@ final class ServiceDiagnostics {
         var judged = chosen.selector().evaluations();
         var shown = judged.subList(0, Math.min(judged.size(), Math.max(1, remaining)));
         remaining -= shown.size();
+        boolean external =
+                switch (entry.kind()) {
+                    case EXTERNAL, NODE_PORT_FROM_TUNNEL, NODE_PORT_EXTERNAL -> true;
+                    default -> false;
+                };
         var at =
                 switch (entry.kind()) {
                     case CLUSTER_IP, HOST_PORT, OTHER_PROXY, EXTERNAL, EXTERNAL_FROM_NODE ->
-                            "%s/%s%s"
+                            "%s/%s"
                                     .formatted(
                                             new ServiceFrontend.Backend(
                                                     entry.address(), entry.port()),
-                                            entry.protocol(),
-                                            entry.kind() == ServiceFrontend.Kind.EXTERNAL
-                                                    ? " from outside"
-                                                    : "");
+                                            entry.protocol());
                     case NODE_PORT, NODE_PORT_FROM_TUNNEL, NODE_PORT_EXTERNAL ->
-                            "NodePort %d/%s%s%s"
+                            "NodePort %d/%s%s"
                                     .formatted(
                                             entry.port(),
                                             entry.protocol(),
-                                            entry.address().isV6() ? " (IPv6)" : "",
-                                            entry.kind() == ServiceFrontend.Kind.NODE_PORT
-                                                    ? ""
-                                                    : " from outside");
+                                            entry.address().isV6() ? " (IPv6)" : "");
                 };
         boolean none = !hasEndpoint(chosen);
         var otherwise =
@@ -310,7 +309,8 @@ final class ServiceDiagnostics {
                         ? "untranslated"
                         : hasKubeProxy ? "kube-proxy" : "refused";
         return new ServiceReply.Port(
-                at,
+                external ? at + " from outside" : at,
+                external,
                 none ? otherwise : kebab(chosen.selector().rule()),
                 judged.size() - shown.size(),
                 shown.stream().map(each -> endpoint(each, chosen.port(), none)).toList());

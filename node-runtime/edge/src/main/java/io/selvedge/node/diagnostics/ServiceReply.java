@@ -22,10 +22,12 @@ public record ServiceReply(
     /**
      * The choice for one address and port.
      *
+     * @param external whether the choice applies to connections from outside the cluster
      * @param rule the topology rule that selected the endpoints. If none is usable: {@code
      *     refused}, {@code kube-proxy} or {@code untranslated}.
      * @param more the number of endpoints that are not listed
      * @param endpoints the selected endpoints, followed by the others
      */
-    public record Port(String at, String rule, int more, List<EndpointChoice> endpoints) {}
+    public record Port(
+            String at, boolean external, String rule, int more, List<EndpointChoice> endpoints) {}
 }

@@ -306,7 +306,7 @@ public final class PolicyController {
     private void remove() throws IOException {
         if (!removed) {
             deps.attachments().setEnforcing(false);
-            recordOperations(deps.table().remove(), "network policies are not enforced");
+            recordOperations(deps.table().remove(), false, "network policies are not enforced");
             removed = true;
         }
         active = false;
@@ -503,7 +503,8 @@ public final class PolicyController {
         if (!synced || drifted || !tryApply(change)) {
             recordOperations(
                     deps.table().sync(network.bridge(), network.podCidrs(), compiler.resources()),
-                    (drifted ? DriverOperationCounter.DRIFT_PREFIX : "") + "all network policies");
+                    drifted,
+                    "all network policies");
             synced = true;
             problem = deps.table().problem();
         }
@@ -520,7 +521,7 @@ public final class PolicyController {
     private boolean tryApply(PolicyChange change) {
         try {
             if (!change.isEmpty()) {
-                recordOperations(deps.table().change(change), "policies or pods changed");
+                recordOperations(deps.table().change(change), false, "policies or pods changed");
             }
             return true;
         } catch (IOException failed) {
@@ -641,9 +642,9 @@ public final class PolicyController {
         due = Math.min(due, millis);
     }
 
-    private void recordOperations(int operations, String cause) {
+    private void recordOperations(int operations, boolean drift, String cause) {
         if (operations > 0) {
-            deps.ledger().add(COMPONENT, operations, cause, deps.wallClock().instant());
+            deps.ledger().add(COMPONENT, operations, drift, cause, deps.wallClock().instant());
         }
     }
 }

@@ -127,17 +127,17 @@ public final class Reconciler {
             warnOfRepeatedRepairs(stage.name(), null);
             return;
         }
-        var cause = (drift ? DriverOperationCounter.DRIFT_PREFIX : "") + cause(diff, plan);
+        var cause = cause(diff, plan);
         LOG.atInfo()
                 .addKeyValue("driver", driver.name())
-                .addKeyValue("cause", cause)
+                .addKeyValue("cause", (drift ? DriverOperationCounter.DRIFT_PREFIX : "") + cause)
                 .addKeyValue("add", keys(diff))
                 .addKeyValue(
                         "remove",
                         diff.remove().stream().limit(LOGGED_MAX).map(HostResource::key).toList())
                 .addKeyValue("operations", diff.size())
                 .log("reconcile");
-        ledger.add(driver.name(), diff.size(), cause, clock.instant());
+        ledger.add(driver.name(), diff.size(), drift, cause, clock.instant());
         driver.apply(diff);
         if (drift) {
             warnOfRepeatedRepairs(

@@ -266,7 +266,7 @@ public final class ServiceController {
     private void remove() throws IOException {
         frontends = null;
         if (rulesState != RulesState.REMOVED) {
-            recordOperations(deps.table().remove(), "no service rules are needed");
+            recordOperations(deps.table().remove(), false, "no service rules are needed");
             deps.statusRegistry().problems().clear(PROXY_WARNING);
             rulesState = RulesState.REMOVED;
         }
@@ -283,10 +283,8 @@ public final class ServiceController {
             frontends = all;
             recordOperations(
                     deps.table().sync(locality.baseConfig(), all::forEach),
-                    (rulesState == RulesState.DRIFT_SUSPECTED
-                                    ? DriverOperationCounter.DRIFT_PREFIX
-                                    : "")
-                            + "all services");
+                    rulesState == RulesState.DRIFT_SUSPECTED,
+                    "all services");
             rulesState = RulesState.APPLIED;
         }
     }
@@ -297,7 +295,9 @@ public final class ServiceController {
                 var first =
                         (change.after().isEmpty() ? change.before() : change.after()).getFirst();
                 recordOperations(
-                        deps.table().change(change.before(), change.after()), first.service());
+                        deps.table().change(change.before(), change.after()),
+                        false,
+                        first.service());
             }
             return true;
         } catch (IOException failed) {
@@ -309,13 +309,13 @@ public final class ServiceController {
         }
     }
 
-    private void recordOperations(int operations, String cause) {
+    private void recordOperations(int operations, boolean drift, String cause) {
         if (operations > 0) {
             LOG.atDebug()
                     .addKeyValue("cause", cause)
                     .addKeyValue("operations", operations)
                     .log(COMPONENT);
-            deps.ledger().add(COMPONENT, operations, cause, deps.wallClock().instant());
+            deps.ledger().add(COMPONENT, operations, drift, cause, deps.wallClock().instant());
         }
     }
 

@@ -23,11 +23,7 @@ public final class DriverOperationCounter {
     public record Entry(long count, @Nullable String lastCause, @Nullable Instant lastAt) {}
 
     /** A batch of operations that a driver was given to apply, with its cause. */
-    public record Operation(String driver, int count, String cause) {
-        public boolean isDrift() {
-            return cause.startsWith(DRIFT_PREFIX);
-        }
-    }
+    public record Operation(String driver, int count, boolean isDrift, String cause) {}
 
     public DriverOperationCounter() {
         this(_ -> {});
@@ -49,8 +45,12 @@ public final class DriverOperationCounter {
     }
 
     public void add(String driver, int operations, String cause, Instant at) {
-        count(driver, operations, cause, at);
-        listener.accept(new Operation(driver, operations, cause));
+        add(driver, operations, false, cause, at);
+    }
+
+    public void add(String driver, int operations, boolean drift, String cause, Instant at) {
+        count(driver, operations, (drift ? DRIFT_PREFIX : "") + cause, at);
+        listener.accept(new Operation(driver, operations, drift, cause));
     }
 
     private synchronized void count(String driver, int operations, String cause, Instant at) {
