@@ -25,7 +25,7 @@ serve() { start kube-apiserver; await kubectl get --raw /readyz; }
 records() { lab status -o json | jq -c '[.nodes[].digests]'; }
 changed() { [ "$(records)" != "$before" ]; }
 records_stable() { before=$(records); sleep 3; ! changed; }
-reports_problem() { "$selvedge" status --lab chaos -o json | jq -r '.problems[]' | grep -iE "$1" | cut -c1-240; }
+reports_problem() { "$selvedge" status --lab chaos -o json | jq -r '.problems[] | .message + "; " + .fix' | grep -iE "$1" | cut -c1-240; }
 no_problems() { "$selvedge" status --lab chaos -o json | jq -e '.problems == []' >/dev/null; }
 
 killed() { signal KILL kube-apiserver; await reports_problem 'lost contact'; serve; }

@@ -150,7 +150,8 @@ class AuthorityCommandsTest {
     @Test
     void statusListsManifestErrorsFirst() {
         assertThat(run("status")).isZero();
-        assertThat(out.toString()).contains("\n! a.yaml:1:1: is wrong; fix it\nNODE");
+        assertThat(out.toString())
+                .contains("\n! a.yaml:1:1: is wrong; fix it\n! edge3 did not respond\nNODE");
     }
 
     @Test
@@ -161,7 +162,7 @@ class AuthorityCommandsTest {
                 .containsPattern("edge1 +healthy ")
                 .containsPattern("edge2 +degraded +4711 ")
                 .contains(
-                        "! not all nodes report healthy tunnels; for details, run: selvedge doctor ");
+                        "! not all nodes report healthy tunnels; for details, run: selvedge doctor\n");
         out.getBuffer().setLength(0);
         assertThat(run("status", "--at", SampleAuditHistory.START.plusSeconds(90).toString()))
                 .isZero();

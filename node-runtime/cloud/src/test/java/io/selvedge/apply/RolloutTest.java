@@ -11,6 +11,7 @@ import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.intent.manifest.IntentHash;
 import io.selvedge.json.Json;
 import io.selvedge.model.Problem;
+import io.selvedge.node.diagnostics.NodeCheckResult;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -180,7 +181,8 @@ class RolloutTest {
         checks.add(all("healthy"));
         var withUnresponsiveEdge = new ArrayList<>(all("healthy"));
         withUnresponsiveEdge.removeIf(node -> "edge1".equals(node.get("node")));
-        withUnresponsiveEdge.add(Map.of("node", "edge1", "problem", "did not respond"));
+        withUnresponsiveEdge.add(
+                Json.fields(NodeCheckResult.withoutResponse("edge1", "did not respond")));
         checks.add(withUnresponsiveEdge);
 
         assertThatThrownBy(() -> rollout(1).apply(change))
@@ -188,7 +190,7 @@ class RolloutTest {
                         CommandException.class,
                         lag -> assertThat(lag.code()).isEqualTo(ExitCode.FAILED))
                 .hasMessageContaining(
-                        "pending: edge1 (did not respond); for details, run: selvedge convergence");
+                        "pending: edge1 (edge1 did not respond); for details, run: selvedge convergence");
         assertThat(Files.readString(demo.manifests().resolve("communities.yaml")))
                 .contains("[beijing.edge1, beijing.edge2]");
 

@@ -19,9 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -166,7 +164,7 @@ public record FabricHealth(
      * Returns the nodes that do not respond and that a peer cannot reach. A broken peer that
      * reaches no node at all is no evidence.
      */
-    public SortedSet<String> offlineNodes() {
+    public Set<String> offlineNodes() {
         var unreachable =
                 nodes.stream()
                         .filter(node -> !node.isCulprit() || node.healthy() > 0)
@@ -176,6 +174,6 @@ public record FabricHealth(
                 .filter(node -> !node.responded())
                 .map(NodeCheckResult::node)
                 .filter(unreachable::contains)
-                .collect(Collectors.toCollection(TreeSet::new));
+                .collect(Collectors.toSet());
     }
 }

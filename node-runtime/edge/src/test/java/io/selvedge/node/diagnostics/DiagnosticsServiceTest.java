@@ -117,8 +117,9 @@ class DiagnosticsServiceTest {
                         FabricHealth.parse(cloud.answer(new DiagnosticsRequest.Checks(2_000)))
                                 .orElseThrow()
                                 .nodes())
-                .map(NodeCheckResult::queryFailure)
-                .containsExactly("", "node1 did not respond", "", "");
+                .filteredOn(each -> each.cause().equals("did not respond"))
+                .map(NodeCheckResult::node)
+                .containsExactly("node1");
 
         var body = parse(cloud.answer("/v1/explain?from=node1&to=node2&within=1")).get("body");
         assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
