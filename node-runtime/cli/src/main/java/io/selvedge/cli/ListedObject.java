@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.apply.KindNames;
 import io.selvedge.apply.ObjectStatus;
 import io.selvedge.cli.support.ClusterTable;
@@ -79,7 +80,10 @@ record ListedObject(
             case KindNames.TUNNEL -> {
                 cells.put("STATE", live.text("state"));
                 cells.put("SINCE", live.time("since"));
-                cells.put("DETAIL", StatusCommand.detail(live));
+                cells.put(
+                        "DETAIL",
+                        StatusCommand.detail(
+                                Json.fromTree(live.fields(), FabricStatus.Tunnel.class)));
                 cells.put("CAUSE", live.text("cause"));
             }
             case KindNames.ENROLLMENT -> {

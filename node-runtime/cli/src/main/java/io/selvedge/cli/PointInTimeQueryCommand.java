@@ -2,23 +2,25 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.actors.audit.FabricTopology;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
-import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WatchOption;
+import io.selvedge.json.Json;
 import io.selvedge.node.diagnostics.RequestUri;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
-import java.util.List;
+import java.time.Instant;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -29,14 +31,14 @@ import picocli.CommandLine.Spec;
  * Base class for commands that show the state of the fabric, either now or at a past time given
  * with {@code --at}.
  */
-abstract class PointInTimeQueryCommand implements Callable<Integer> {
+abstract class PointInTimeQueryCommand<R extends Record> implements Callable<Integer> {
     /** The longest time to wait for an authority that has just started. */
     static final Duration STARTUP_WAIT = Duration.ofSeconds(5);
 
     private static final int STARTUP_RETRIES = 10;
 
     private final String path;
-    private final String requiredField;
+    private final Class<R> reply;
     private final Duration startupWait;
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -55,15 +57,10 @@ abstract class PointInTimeQueryCommand implements Callable<Integer> {
     @Mixin private OutputOption output = new OutputOption();
     @Mixin private WatchOption watch = new WatchOption();
 
-    /**
-     * Creates a command that queries the given API path.
-     *
-     * @param requiredField the response field that is non-empty for every fabric; while it is
-     *     empty, the authority is still starting
-     */
-    PointInTimeQueryCommand(String path, String requiredField, Duration startupWait) {
+    /** Creates a command that queries the given API path. */
+    PointInTimeQueryCommand(String path, Class<R> reply, Duration startupWait) {
         this.path = path;
-        this.requiredField = requiredField;
+        this.reply = reply;
         this.startupWait = startupWait;
     }
 
@@ -78,63 +75,53 @@ abstract class PointInTimeQueryCommand implements Callable<Integer> {
     }
 
     /** Returns the JSON output for the response. */
-    Map<?, ?> document(JsonFieldReader answer) {
-        return answer.fields();
+    Object document(R answer) {
+        return answer;
     }
 
     /** Formats the response as human-readable text in which every line ends with a newline. */
-    abstract String text(JsonFieldReader answer);
+    abstract String text(R answer);
 
-    String page(JsonFieldReader answer) {
-        return "as of %s%n%n%s".formatted(answer.time("at"), text(answer));
-    }
-
-    /** Returns the health of a node from the audit log, which has no fields if none is recorded. */
-    static JsonFieldReader recordedHealth(JsonFieldReader node) {
-        return Objects.requireNonNullElse(node.object("health"), new JsonFieldReader(Map.of()));
+    static String heading(Instant time) {
+        return "as of %s%n%n".formatted(Terminal.time(time));
     }
 
     /** Returns a table of the nodes that are not healthy according to the audit log. */
-    static TextTable unhealthyNodes(List<JsonFieldReader> nodes) {
+    static TextTable unhealthyNodes(Stream<FabricTopology.Node> nodes) {
         var table = new TextTable("UNHEALTHY NODE", "STATE", "SINCE", "UNTIL", "CAUSE");
-        for (var node : nodes) {
-            var health = recordedHealth(node);
-            if (!health.text("cause").isEmpty()) {
+        nodes.forEach(node -> {
+            var health = node.health();
+            if (health != null && health.cause() != null) {
                 table.row(
-                        node.text("name"),
-                        health.text("state"),
-                        health.time("since"),
-                        health.time("until"),
-                        health.text("cause"));
+                        node.name(),
+                        health.state(),
+                        Terminal.time(health.since()),
+                        Terminal.time(health.until()),
+                        health.cause());
             }
-        }
+        });
         return table;
     }
 
-    /** Describes the state of a link or the health of a node, with the cause and the period. */
-    static String describe(JsonFieldReader state) {
-        if (state.text("cause").isEmpty()) {
-            return state.text("state");
-        }
-        var until = state.text("until").isEmpty() ? "" : " until " + state.time("until");
-        return "%s since %s%s: %s"
-                .formatted(state.text("state"), state.time("since"), until, state.text("cause"));
-    }
+    /**
+     * Returns whether a reply lacks what every fabric has, because the authority is still starting.
+     */
+    abstract boolean isEmpty(R answer);
 
-    private boolean isStillLoading(JsonFieldReader answer) {
-        return at == null && answer.objects(requiredField).isEmpty() && answer.problems().isEmpty();
+    private boolean isStillLoading(R answer) {
+        return at == null && isEmpty(answer);
     }
 
     /**
      * Queries the authority, retrying for a few seconds if it has just started and has no data yet.
      */
-    private JsonFieldReader answer() throws IOException {
+    private R answer() throws IOException {
         Map<String, String> query =
                 at == null ? Map.of() : Map.of("at", TimeParser.fromNow().parse(at).toString());
-        var answer = new JsonFieldReader(authority.get(new RequestUri(path, query)));
+        var answer = Json.fromTree(authority.get(new RequestUri(path, query)), reply);
         for (int i = 0; i < STARTUP_RETRIES && isStillLoading(answer); i++) {
             LockSupport.parkNanos(startupWait.toNanos() / STARTUP_RETRIES);
-            answer = new JsonFieldReader(authority.get(new RequestUri(path, query)));
+            answer = Json.fromTree(authority.get(new RequestUri(path, query)), reply);
         }
         if (isStillLoading(answer)) {
             throw new CommandException(
@@ -156,9 +143,9 @@ abstract class PointInTimeQueryCommand implements Callable<Integer> {
     ExitCode print(PrintWriter out) throws IOException {
         var answer = answer();
         if (isDrawing() && !output.isStructured()) {
-            out.append(page(answer)).flush();
+            out.append(text(answer)).flush();
         } else {
-            output.print(out, () -> page(answer), () -> document(answer));
+            output.print(out, () -> text(answer), () -> document(answer));
         }
         return ExitCode.DONE;
     }

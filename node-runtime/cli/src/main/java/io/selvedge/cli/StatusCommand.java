@@ -2,16 +2,19 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.actors.audit.FabricStatus;
+import io.selvedge.actors.audit.FabricTopology;
+import io.selvedge.api.StatusReply;
 import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.HealthWaitOptions;
-import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.PolicyStatusTable;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WaitNotice;
+import io.selvedge.json.Json;
 import io.selvedge.model.EnumNames;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.FabricHealth;
@@ -43,7 +46,7 @@ import picocli.CommandLine.Mixin;
             "  selvedge status --wait --timeout 2m",
             "  selvedge status --at 'yesterday 14:00' -o json"
         })
-final class StatusCommand extends PointInTimeQueryCommand {
+final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
     private static final int MAX_LISTED_SERVICES = 30;
 
     private static final int CHECK_TIMEOUT_SECONDS = 5;
@@ -66,7 +69,7 @@ final class StatusCommand extends PointInTimeQueryCommand {
     }
 
     StatusCommand(Duration startupWait) {
-        super("/v1/status", "nodes", startupWait);
+        super("/v1/status", StatusReply.class, startupWait);
     }
 
     @Override
@@ -108,12 +111,12 @@ final class StatusCommand extends PointInTimeQueryCommand {
 
     /** Adds the state of the network policies and of the TCP fallback to the nodes. */
     @Override
-    Map<?, ?> document(JsonFieldReader status) {
+    Object document(StatusReply status) {
         var checks = awaitChecks().nodesByName();
         var nodes = new ArrayList<Map<?, ?>>();
-        for (var node : status.objects("nodes")) {
-            var fields = new LinkedHashMap<Object, Object>(node.fields());
-            var check = checks.get(node.text("name"));
+        for (var node : status.nodes()) {
+            var fields = Json.fields(node);
+            var check = checks.get(node.name());
             if (check != null && check.networkPolicy() != null) {
                 fields.put("networkPolicy", check.networkPolicy());
             }
@@ -122,9 +125,14 @@ final class StatusCommand extends PointInTimeQueryCommand {
             }
             nodes.add(fields);
         }
-        var document = new LinkedHashMap<Object, Object>(status.fields());
+        var document = Json.fields(status);
         document.put("nodes", nodes);
         return document;
+    }
+
+    @Override
+    boolean isEmpty(StatusReply status) {
+        return status.nodes().isEmpty() && status.problems().isEmpty();
     }
 
     private CompletableFuture<FabricHealth> checks() {
@@ -148,40 +156,52 @@ final class StatusCommand extends PointInTimeQueryCommand {
     }
 
     @Override
-    String text(JsonFieldReader status) {
+    String text(StatusReply status) {
         var tunnels = new TextTable("TUNNEL", "", "STATE", "SINCE", "UNTIL", "DETAIL", "CAUSE");
         tunnels.optional("UNTIL", "SINCE");
-        for (var tunnel : status.objects("tunnels")) {
+        for (var tunnel : status.tunnels()) {
             tunnels.row(
-                    tunnel.text("low"),
-                    tunnel.text("high"),
-                    tunnel.text("state"),
-                    tunnel.time("since"),
-                    tunnel.time("until"),
+                    tunnel.low(),
+                    tunnel.high(),
+                    tunnel.state().toString(),
+                    Terminal.time(tunnel.since()),
+                    Terminal.time(tunnel.until()),
                     detail(tunnel),
-                    tunnel.text("cause"));
+                    Objects.toString(tunnel.cause(), ""));
         }
         var communities = new TextTable("COMMUNITY", "MEMBERS", "SINCE");
-        for (var community : status.objects("communities")) {
+        for (var community : status.communities()) {
             communities.row(
-                    community.text("name"), community.list("members"), community.time("since"));
+                    community.name(),
+                    String.join(",", community.members()),
+                    Terminal.time(community.since()));
         }
         var services =
                 new TextTable("SERVICE", "ADDRESSES", "PORTS", "PODS", "SINCE").optional("SINCE");
-        var all = status.objects("services");
+        var all = status.services();
         for (var service : all.subList(0, Math.min(all.size(), MAX_LISTED_SERVICES))) {
             services.row(
-                    service.text("name"),
-                    service.list("clusterIps"),
-                    service.list("ports"),
-                    service.text("pods"),
-                    service.time("since"));
+                    service.name(),
+                    String.join(",", service.clusterIps()),
+                    String.join(",", service.ports()),
+                    Integer.toString(service.pods()),
+                    Terminal.time(service.since()));
         }
         var problems = new StringBuilder(Terminal.problems(status.problems()));
 
         // Format these tables while the health checks are still running.
         var others =
-                Stream.of(unhealthyNodes(status.objects("nodes")), tunnels, communities, services)
+                Stream.of(
+                                unhealthyNodes(
+                                        status.nodes().stream()
+                                                .map(each ->
+                                                        new FabricTopology.Node(
+                                                                each.name(),
+                                                                each.roles(),
+                                                                each.health()))),
+                                tunnels,
+                                communities,
+                                services)
                         .map(TextTable::toCompactString)
                         .toList();
         var health = awaitChecks().nodesByName();
@@ -190,18 +210,19 @@ final class StatusCommand extends PointInTimeQueryCommand {
                         .filter(table -> !table.isEmpty())
                         .collect(Collectors.joining("\n"));
         var unlisted = new TreeMap<>(health);
-        status.objects("nodes").forEach(node -> unlisted.remove(node.text("name")));
+        status.nodes().forEach(node -> unlisted.remove(node.name()));
         unlisted.values().stream()
                 .filter(each -> !each.responded())
                 .forEach(each -> problems.append("! %s\n".formatted(each.queryFailure())));
-        var clusters = ClusterTable.of(status);
+        var clusters = new ClusterTable(status.clusters());
         var policies = new LinkedHashMap<String, PolicySummary>();
         for (var node : health.values()) {
             if (node.networkPolicy() != null) {
                 policies.put(node.node(), node.networkPolicy());
             }
         }
-        return problems
+        return heading(status.at())
+                + problems
                 + tables
                 + (all.size() > MAX_LISTED_SERVICES
                         ? "%d more services are not shown; use -o json to list all\n"
@@ -220,7 +241,7 @@ final class StatusCommand extends PointInTimeQueryCommand {
                                 : "\n" + UNHEALTHY_WARNING);
     }
 
-    private static TextTable nodes(JsonFieldReader status, Map<String, NodeCheckResult> health) {
+    private static TextTable nodes(StatusReply status, Map<String, NodeCheckResult> health) {
 
         var nodes =
                 new TextTable(
@@ -235,34 +256,34 @@ final class StatusCommand extends PointInTimeQueryCommand {
                         "LAST SEEN",
                         "PROBLEM");
         nodes.optional("SINCE", "FABRIC", "LAST SEEN", "PODS", "ROLES");
-        for (var node : status.objects("nodes")) {
-            var check = health.get(node.text("name"));
+        for (var node : status.nodes()) {
+            var check = health.get(node.name());
             nodes.row(
-                    node.text("name"),
+                    node.name(),
                     check == null
-                            ? recordedHealth(node).text("state")
+                            ? node.health() == null ? "" : node.health().state()
                             : EnumNames.lower(check.health()),
                     check == null ? "" : Objects.toString(check.dropped(), ""),
-                    node.list("roles"),
-                    node.text("site").isEmpty() ? node.text("name") : node.text("site"),
-                    node.text("fabricAddress"),
-                    node.list("podCidrs"),
-                    node.time("since"),
-                    node.time("lastSeen"),
-                    node.text("problem").isEmpty() && check != null
+                    String.join(",", node.roles()),
+                    node.site().isEmpty() ? node.name() : node.site(),
+                    Objects.toString(node.fabricAddress(), ""),
+                    String.join(",", node.podCidrs()),
+                    Terminal.time(node.since()),
+                    Terminal.time(node.lastSeen()),
+                    node.problem() == null && check != null
                             ? check.queryFailure()
-                            : node.text("problem"));
+                            : Objects.toString(node.problem(), ""));
         }
         return nodes;
     }
 
     /** Returns the purpose of a tunnel without pod traffic, or the details from its two nodes. */
-    static String detail(JsonFieldReader tunnel) {
-        if (tunnel.flag("backbone")) {
+    static String detail(FabricStatus.Tunnel tunnel) {
+        if (tunnel.backbone()) {
             return "control backbone";
         }
-        return tunnel.objects("ends").stream()
-                .map(end -> end.text("detail"))
+        return tunnel.ends().stream()
+                .map(end -> end.detail())
                 .filter(detail -> !detail.isEmpty())
                 .distinct()
                 .collect(Collectors.joining(" / "));

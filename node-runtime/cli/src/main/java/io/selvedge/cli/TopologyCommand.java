@@ -2,16 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.actors.audit.FabricTopology;
+import io.selvedge.api.TopologyReply;
 import io.selvedge.cli.support.ClusterTable;
-import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
+import io.selvedge.explain.RemoteClusterStatus;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.time.Instant;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -24,7 +28,7 @@ import picocli.CommandLine.Option;
             "  selvedge topology --at 2h -o json",
             "  selvedge topology --dot"
         })
-final class TopologyCommand extends PointInTimeQueryCommand {
+final class TopologyCommand extends PointInTimeQueryCommand<TopologyReply> {
     @Option(names = "--dot", description = "Print the topology in the DOT language of Graphviz.")
     private boolean dot;
 
@@ -33,7 +37,7 @@ final class TopologyCommand extends PointInTimeQueryCommand {
     }
 
     TopologyCommand(Duration startupWait) {
-        super("/v1/topology", "sites", startupWait);
+        super("/v1/topology", TopologyReply.class, startupWait);
     }
 
     @Override
@@ -42,99 +46,112 @@ final class TopologyCommand extends PointInTimeQueryCommand {
     }
 
     @Override
-    String page(JsonFieldReader topology) {
-        return dot ? graph(topology) : super.page(topology);
+    boolean isEmpty(TopologyReply topology) {
+        return topology.sites().isEmpty();
+    }
+
+    @Override
+    String text(TopologyReply topology) {
+        return dot ? graph(topology) : heading(topology.at()) + tables(topology);
     }
 
     /**
-     * Adds each remote cluster to a drawing as a site with one node, {@code CLUSTER.connector}. The
-     * connectors share the state of their link to that node, because they forward for each other.
-     * The site also contains the edges to which an edge of this cluster has a direct tunnel.
+     * Draws the topology. Each remote cluster is a site with the node {@code CLUSTER.connector},
+     * and with the edges to which an edge of this cluster has a direct tunnel. The connectors share
+     * the state of their link to that node, because they forward for each other.
      */
-    private static JsonFieldReader withClusters(JsonFieldReader topology) {
-        var sites = new ArrayList<Map<?, ?>>();
-        var links = new ArrayList<Map<?, ?>>();
-        topology.objects("sites").forEach(site -> sites.add(site.fields()));
-        topology.objects("links").forEach(link -> links.add(link.fields()));
-        var connectors =
-                topology.objects("sites").stream()
-                        .flatMap(site -> site.objects("nodes").stream())
-                        .filter(node -> node.texts("roles").contains("connector"))
-                        .toList();
-        for (var cluster : topology.objects("clusters")) {
-            if (!cluster.text("membership").equals("joined")) {
+    static String graph(TopologyReply topology) {
+        var sites = new StringBuilder();
+        var links = new StringBuilder();
+        topology.sites()
+                .forEach(site ->
+                        sites.append(
+                                subgraph(
+                                        site.name(),
+                                        site.nodes().stream().map(TopologyCommand::node))));
+        for (var each : topology.links()) {
+            links.append(
+                    link(
+                            each.low(),
+                            each.high(),
+                            attributes(
+                                    each.state().toString(),
+                                    each.since(),
+                                    each.until(),
+                                    each.cause())));
+        }
+        for (var cluster : topology.clusters()) {
+            if (cluster.membership() != RemoteClusterStatus.Membership.JOINED) {
                 continue;
             }
-            var name = cluster.text("name") + ".connector";
-            var nodes = new TreeSet<>(List.of(name));
-            for (var edge : cluster.objects("edges")) {
-                if (edge.text("path").equals("direct")) {
-                    nodes.add(edge.text("peer"));
-                    links.add(
-                            Map.of(
-                                    "low",
-                                    edge.text("node"),
-                                    "high",
-                                    edge.text("peer"),
-                                    "state",
-                                    "established"));
+            var name = cluster.name() + ".connector";
+            var remote = new TreeSet<>(List.of(name));
+            for (var edge : cluster.edges()) {
+                if (edge.path().equals("direct")) {
+                    remote.add(edge.peer());
+                    links.append(
+                            link(
+                                    edge.node(),
+                                    edge.peer(),
+                                    attributes("established", null, null, null)));
                 }
             }
-            sites.add(
-                    Map.of(
-                            "name",
-                            "cluster " + cluster.text("name"),
-                            "nodes",
-                            nodes.stream().map(node -> Map.of("name", node)).toList()));
-            var state = cluster.text("state").replace("direct", "established");
-            var since = cluster.text("since");
-            var cause = since.isEmpty() ? "" : cluster.text("problem");
-            if (!state.equals("unused")) {
-                connectors.forEach(node ->
-                        links.add(
-                                Map.of(
-                                        "low",
-                                        node.text("name"),
-                                        "high",
-                                        name,
-                                        "state",
-                                        state,
-                                        "since",
-                                        since,
-                                        "cause",
-                                        cause)));
+            sites.append(
+                    subgraph(
+                            "cluster " + cluster.name(),
+                            remote.stream().map(TopologyCommand::quote)));
+            if (!cluster.state().equals("unused")) {
+                var state =
+                        attributes(
+                                cluster.state().replace("direct", "established"),
+                                cluster.since(),
+                                null,
+                                cluster.problem());
+                nodes(topology)
+                        .filter(node -> node.roles().contains("connector"))
+                        .forEach(node -> links.append(link(node.name(), name, state)));
             }
         }
-        return new JsonFieldReader(Map.of("sites", sites, "links", links));
+        return "graph fabric {\n" + sites + links + "}\n";
     }
 
-    static String graph(JsonFieldReader answer) {
-        var topology = withClusters(answer);
-        var graph = new StringBuilder("graph fabric {\n");
-        for (var site : topology.objects("sites")) {
-            graph.append(
-                    "  subgraph %s {\n    label=%s;\n"
-                            .formatted(
-                                    quote("cluster_" + site.text("name")),
-                                    quote(site.text("name"))));
-            for (var node : site.objects("nodes")) {
-                graph.append("    " + quote(node.text("name")) + attributes(recordedHealth(node)));
-            }
-            graph.append("  }\n");
-        }
-        for (var link : topology.objects("links")) {
-            graph.append("  " + quote(link.text("low")) + " -- " + quote(link.text("high")))
-                    .append(attributes(link));
-        }
-        return graph + "}\n";
+    private static String attributes(
+            String state,
+            @Nullable Instant since,
+            @Nullable Instant until,
+            @Nullable String cause) {
+        var end = until == null ? "" : " until " + Terminal.time(until);
+        var tooltip =
+                cause == null || since == null
+                        ? state
+                        : "%s since %s%s: %s".formatted(state, Terminal.time(since), end, cause);
+        return " [color=%s, xlabel=%s, tooltip=%s]"
+                .formatted(quote(color(state)), quote(state), quote(tooltip));
     }
 
-    private static String attributes(JsonFieldReader state) {
-        var name = state.text("state");
-        return name.isEmpty()
-                ? ";\n"
-                : " [color=%s, xlabel=%s, tooltip=%s];\n"
-                        .formatted(quote(color(name)), quote(name), quote(describe(state)));
+    private static String subgraph(String site, Stream<String> nodes) {
+        return "  subgraph %s {\n    label=%s;\n%s  }\n"
+                .formatted(
+                        quote("cluster_" + site),
+                        quote(site),
+                        nodes.map("    %s;\n"::formatted).collect(Collectors.joining()));
+    }
+
+    private static String node(FabricTopology.Node node) {
+        var health = node.health();
+        return quote(node.name())
+                + (health == null
+                        ? ""
+                        : attributes(
+                                health.state(), health.since(), health.until(), health.cause()));
+    }
+
+    private static String link(String low, String high, String attributes) {
+        return "  %s -- %s%s;\n".formatted(quote(low), quote(high), attributes);
+    }
+
+    private static Stream<FabricTopology.Node> nodes(TopologyReply topology) {
+        return topology.sites().stream().flatMap(site -> site.nodes().stream());
     }
 
     private static String color(String state) {
@@ -150,32 +167,28 @@ final class TopologyCommand extends PointInTimeQueryCommand {
         return '"' + text.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
     }
 
-    @Override
-    String text(JsonFieldReader topology) {
+    private static String tables(TopologyReply topology) {
         var sites = new TextTable("SITE", "NODES");
-        for (var site : topology.objects("sites")) {
+        for (var site : topology.sites()) {
             sites.row(
-                    site.text("name"),
-                    site.objects("nodes").stream()
-                            .map(node -> node.text("name"))
+                    site.name(),
+                    site.nodes().stream()
+                            .map(node -> node.name())
                             .collect(Collectors.joining(",")));
         }
         var links = new TextTable("LINK", "", "STATE", "SINCE", "UNTIL", "CAUSE");
-        for (var link : topology.objects("links")) {
+        for (var link : topology.links()) {
             links.row(
-                    link.text("low"),
-                    link.text("high"),
-                    link.text("state"),
-                    link.time("since"),
-                    link.time("until"),
-                    link.text("cause"));
+                    link.low(),
+                    link.high(),
+                    link.state().toString(),
+                    Terminal.time(link.since()),
+                    Terminal.time(link.until()),
+                    Objects.toString(link.cause(), ""));
         }
-        var nodes =
-                topology.objects("sites").stream()
-                        .flatMap(site -> site.objects("nodes").stream())
-                        .toList();
-        var clusters = ClusterTable.of(topology);
-        return Stream.of(sites, unhealthyNodes(nodes), links)
+
+        var clusters = new ClusterTable(topology.clusters());
+        return Stream.of(sites, unhealthyNodes(nodes(topology)), links)
                         .map(TextTable::toCompactString)
                         .filter(table -> !table.isEmpty())
                         .collect(Collectors.joining("\n"))

@@ -519,7 +519,17 @@ class ManifestsCommandsTest {
                                 "desired", desiredHash(),
                                 "problems", List.of(),
                                 "nodes", List.of(down),
-                                "tunnels", List.of(Map.of("low", "edge1", "high", "edge2")))
+                                "tunnels",
+                                        List.of(
+                                                Map.of(
+                                                        "low",
+                                                        "edge1",
+                                                        "high",
+                                                        "edge2",
+                                                        "state",
+                                                        "lost",
+                                                        "since",
+                                                        "2026-11-22T10:00:00Z")))
                         : Map.of(
                                 "nodes",
                                 Stream.of("cloud1", "edge1", "edge2", "edge3", "edge4")

@@ -22,7 +22,7 @@ class PartialResultsTest {
     private static final String ANSWER =
             """
             {"status":200,"body":{"at":"2026-01-01T00:00:00Z","from":"a","to":"b","subjects":["x/a","x/b"],\
-            "nodes":[{"node":"b","name":"b","health":"healthy","reason":"none","healthWithPeers":"healthy"}%s],\
+            "nodes":[{"node":"b","name":"b","since":"2026-01-01T00:00:00Z","health":"healthy","reason":"none","healthWithPeers":"healthy"}%s],\
             "paths":[{"from":"a","to":"b","links":[{"link":"probes","state":"%s","message":"so"}]}]}}\
             """;
     private static final String COMPLETE_ANSWER = ANSWER.formatted("", "ok");
@@ -110,6 +110,7 @@ class PartialResultsTest {
             }
             return finalAnswer.replace("\"node\":\"b\",", checks);
         }
-        return finalAnswer;
+        // The status has the recorded health of a node in place of the result of its checks.
+        return COMPLETE_ANSWER.replace("\"health\":\"healthy\",", "");
     }
 }

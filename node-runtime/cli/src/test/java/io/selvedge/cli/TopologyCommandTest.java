@@ -4,60 +4,64 @@ package io.selvedge.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.api.TopologyReply;
+import io.selvedge.json.Json;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the topology includes the remote clusters. */
 class TopologyCommandTest {
-    private static final JsonFieldReader TOPOLOGY =
-            new JsonFieldReader(
+    private static final TopologyReply TOPOLOGY =
+            Json.fromTree(
                     Map.of(
+                            "at",
+                            "2026-11-22T10:00:00Z",
                             "sites",
-                                    List.of(
-                                            Map.of(
-                                                    "name",
-                                                    "cloud",
-                                                    "nodes",
-                                                    List.of(
-                                                            Map.of(
-                                                                    "name",
-                                                                    "cloud1",
-                                                                    "roles",
-                                                                    List.of("connector")),
-                                                            Map.of("name", "edge1")))),
+                            List.of(
+                                    Map.of(
+                                            "name",
+                                            "cloud",
+                                            "nodes",
+                                            List.of(
+                                                    Map.of(
+                                                            "name",
+                                                            "cloud1",
+                                                            "roles",
+                                                            List.of("connector")),
+                                                    Map.of("name", "edge1")))),
                             "clusters",
-                                    List.of(
-                                            Map.of(
-                                                    "name",
-                                                    "shanghai",
-                                                    "membership",
-                                                    "joined",
-                                                    "state",
-                                                    "relayed",
-                                                    "connector",
-                                                    "cloud2",
-                                                    "via",
-                                                    "cloud1@beijing",
-                                                    "edges",
-                                                    List.of(
-                                                            edge("shop1", "direct"),
-                                                            edge("shop2", "relay"))),
-                                            Map.of(
-                                                    "name",
-                                                    "suzhou",
-                                                    "membership",
-                                                    "joined",
-                                                    "state",
-                                                    "unused"),
-                                            Map.of(
-                                                    "name",
-                                                    "berlin",
-                                                    "membership",
-                                                    "left",
-                                                    "state",
-                                                    "down"))));
+                            List.of(
+                                    Map.of(
+                                            "name",
+                                            "shanghai",
+                                            "membership",
+                                            "joined",
+                                            "state",
+                                            "relayed",
+                                            "connector",
+                                            "cloud2",
+                                            "via",
+                                            "cloud1@beijing",
+                                            "edges",
+                                            List.of(
+                                                    edge("shop1", "direct"),
+                                                    edge("shop2", "relay"))),
+                                    Map.of(
+                                            "name",
+                                            "suzhou",
+                                            "membership",
+                                            "joined",
+                                            "state",
+                                            "unused"),
+                                    Map.of(
+                                            "name",
+                                            "berlin",
+                                            "membership",
+                                            "left",
+                                            "state",
+                                            "down"))),
+                    TopologyReply.class);
 
     @Test
     void listsClusters() {

@@ -11,8 +11,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read-only view of a JSON object from an API response, with accessors that format its fields for
- * tables. Missing fields give empty values.
+ * A view of a JSON object whose type varies, such as a manifest. Missing fields give empty values.
  */
 public record JsonFieldReader(Map<?, ?> fields) {
 
@@ -59,11 +58,6 @@ public record JsonFieldReader(Map<?, ?> fields) {
         return fields.get(field) instanceof List<?> list
                 ? list.stream().map(String::valueOf).toList()
                 : List.of();
-    }
-
-    /** Returns this object as JSON on a single line. */
-    public String line() {
-        return Json.write(fields);
     }
 
     /** Returns the field {@code problems}. */

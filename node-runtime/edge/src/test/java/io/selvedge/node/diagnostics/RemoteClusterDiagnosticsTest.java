@@ -85,7 +85,8 @@ class RemoteClusterDiagnosticsTest {
         }
         assertThat(pinged).containsOnly("10.192.1.7");
         var checks = query(new DiagnosticsRequest.Checks(null));
-        assertThat(JsonSchemas.violations("checks.schema.json", checks.line())).isEmpty();
+        assertThat(JsonSchemas.violations("checks.schema.json", Json.write(checks.fields())))
+                .isEmpty();
         assertThat(ClusterTable.of(checks).table())
                 .containsPattern("shanghai +10.101.0.0/16 +beijing +10.192.0.0/16");
 
@@ -118,14 +119,14 @@ class RemoteClusterDiagnosticsTest {
         var remote = new Subject("shanghai", "edge1");
         var relayed = new RemoteEdgePath(remote, null, "the connectors translate");
         paths.computeIfPresent("shanghai", (_, path) -> path.withEdges(List.of(relayed)));
-        assertThat(explain("edge1", "shanghai.edge1").line())
+        assertThat(Json.write(explain("edge1", "shanghai.edge1").fields()))
                 .contains("the edges use no direct tunnel: the connectors translate");
 
         var endpoint = new IkeEndpoint(IpAddress.parse("203.0.113.1"), 4500);
         var direct = new RemoteEdgePath(remote, endpoint, "it is public");
         route("shanghai", ClusterRoutes.State.DOWN);
         paths.computeIfPresent("shanghai", (_, path) -> path.withEdges(List.of(direct)));
-        assertThat(explain("edge1", "10.101.1.7").line())
+        assertThat(Json.write(explain("edge1", "10.101.1.7").fields()))
                 .contains("direct tunnel to the edge shanghai.edge1 at 203.0.113.1");
         assertThat(broken("edge1", "shanghai.connector")).contains("no route to cluster");
 
@@ -202,7 +203,8 @@ class RemoteClusterDiagnosticsTest {
 
         var checks = query(new DiagnosticsRequest.Checks(null));
 
-        assertThat(JsonSchemas.violations("checks.schema.json", checks.line())).isEmpty();
+        assertThat(JsonSchemas.violations("checks.schema.json", Json.write(checks.fields())))
+                .isEmpty();
         var clusters = ClusterTable.of(checks);
         var health = Json.fromTree(checks.fields(), FabricHealth.class);
         assertThat(health.problems()).anyMatch(Problem::isError);
@@ -258,7 +260,8 @@ class RemoteClusterDiagnosticsTest {
 
     private JsonFieldReader explain(String from, String to) throws IOException {
         var body = query(new DiagnosticsRequest.Explain(from, to, null));
-        assertThat(JsonSchemas.violations("explain.schema.json", body.line())).isEmpty();
+        assertThat(JsonSchemas.violations("explain.schema.json", Json.write(body.fields())))
+                .isEmpty();
         return body;
     }
 
