@@ -147,7 +147,7 @@ class BootstrapIT {
                             CloudNodeDiscoverySources.of(ALL),
                             AuditRetention.UNLIMITED);
             var authority =
-                    StandaloneAuthority.open(
+                    AuthorityWithoutAgent.open(
                             parts, _ -> CompletableFuture.completedFuture(List.of()), _ -> {});
             authorities.add(authority);
             var settings =

@@ -195,7 +195,8 @@ class CloudAuthorityTest {
         Files.setPosixFilePermissions(
                 directories.key(), PosixFilePermissions.fromString("rw-r--r--"));
 
-        assertThatThrownBy(() -> StandaloneAuthority.open(parts(), recordLookup(Set.of()), _ -> {}))
+        assertThatThrownBy(
+                        () -> AuthorityWithoutAgent.open(parts(), recordLookup(Set.of()), _ -> {}))
                 .hasMessageContaining("chmod 600");
     }
 
@@ -211,7 +212,7 @@ class CloudAuthorityTest {
     void resumesAfterRestartWithoutWaitingForEdges() throws Exception {
         OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>(), true);
         try (var authority =
-                StandaloneAuthority.open(parts(), recordLookup(Set.of()), published::addAll)) {
+                AuthorityWithoutAgent.open(parts(), recordLookup(Set.of()), published::addAll)) {
             var cloud =
                     startManager(
                             ADDRESS,
@@ -308,7 +309,7 @@ class CloudAuthorityTest {
 
     private void run(Set<SignedRecord> fabric, TestBody body) throws Exception {
         try (var authority =
-                StandaloneAuthority.open(parts(), recordLookup(fabric), published::addAll)) {
+                AuthorityWithoutAgent.open(parts(), recordLookup(fabric), published::addAll)) {
             var manager =
                     startManager(
                             ADDRESS,
@@ -345,7 +346,7 @@ class CloudAuthorityTest {
     }
 
     private CloudAuthority.Parameters parts() {
-        return StandaloneAuthority.parameters(
+        return AuthorityWithoutAgent.parameters(
                 "beijing",
                 "cloud1",
                 directories.key(),

@@ -86,7 +86,7 @@ final class CloudNodeMain {
         var all = Stream.of(setting("all").split(" ")).map(IpAddress::parse).toList();
         var stores = TlsStores.in(home);
         var authority =
-                StandaloneAuthority.open(
+                AuthorityWithoutAgent.open(
                         new CloudAuthority.Parameters(
                                 CLUSTER,
                                 setting("address"),

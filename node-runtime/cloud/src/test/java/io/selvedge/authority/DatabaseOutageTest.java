@@ -111,7 +111,7 @@ class DatabaseOutageTest {
     private void runOutage(TestDatabase database, Switch off, Switch on) throws Exception {
         var settings = settings(database);
         try (var authority =
-                StandaloneAuthority.open(parts(settings), emptyRecordLookup(), _ -> {})) {
+                AuthorityWithoutAgent.open(parts(settings), emptyRecordLookup(), _ -> {})) {
             var manager = startManager(authority);
             var threads =
                     edges.stream()
@@ -244,7 +244,7 @@ class DatabaseOutageTest {
     private CloudAuthority.Parameters parts(JournalSettings journal) throws IOException {
         var key = directory.resolve("authority.key");
         KeyFixtures.writeNewKey(key);
-        return StandaloneAuthority.parameters(
+        return AuthorityWithoutAgent.parameters(
                 "beijing",
                 "cloud1",
                 key,

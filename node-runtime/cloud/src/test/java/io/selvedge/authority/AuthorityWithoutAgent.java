@@ -20,8 +20,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Opens a {@link CloudAuthority} that has no node agent and is in no cluster set. */
-public final class StandaloneAuthority {
-    private StandaloneAuthority() {}
+public final class AuthorityWithoutAgent {
+    private AuthorityWithoutAgent() {}
 
     /** Returns the parameters for the only cloud node of a fabric. */
     public static CloudAuthority.Parameters parameters(
