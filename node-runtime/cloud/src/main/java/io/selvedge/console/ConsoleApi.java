@@ -10,6 +10,7 @@ import io.selvedge.console.ConsoleSnapshot.NodeState;
 import io.selvedge.console.ConsoleSnapshot.TunnelRow;
 import io.selvedge.console.ConsoleSnapshot.TunnelState;
 import io.selvedge.model.EnumNames;
+import io.selvedge.node.diagnostics.QueryException;
 import io.selvedge.node.diagnostics.RequestUri;
 import java.time.Duration;
 import java.time.Instant;
@@ -73,7 +74,7 @@ final class ConsoleApi implements AutoCloseable {
     /**
      * Answers a request whose path is the name of a view.
      *
-     * @throws ConsoleException if the request cannot be answered
+     * @throws QueryException if the request cannot be answered
      * @throws IllegalArgumentException if a parameter is invalid
      */
     ObjectNode get(RequestUri request) {
@@ -93,18 +94,15 @@ final class ConsoleApi implements AutoCloseable {
                         case "timeline" -> timeline(request);
                         case "step" -> step(request);
                         default ->
-                                throw new ConsoleException(
-                                        ConsoleException.NOT_FOUND,
-                                        "the console has no view named " + request.path());
+                                throw new QueryException(
+                                        404, "the console has no view named " + request.path());
                     };
             // The body may be shared with other viewers, so it must not be modified.
             return ConsoleJson.object().putPOJO("now", sources.clock().instant()).setAll(body);
         } catch (AuditExpired expired) {
-            throw new ConsoleException(
-                    ConsoleException.NOT_FOUND, String.valueOf(expired.getMessage()));
+            throw new QueryException(404, String.valueOf(expired.getMessage()));
         } catch (AuditUnavailable failed) {
-            throw new ConsoleException(
-                    ConsoleException.UNAVAILABLE, String.valueOf(failed.getMessage()));
+            throw new QueryException(503, String.valueOf(failed.getMessage()));
         }
     }
 
@@ -265,9 +263,9 @@ final class ConsoleApi implements AutoCloseable {
         return withHistory(state, "tunnel", a + "|" + b).putPOJO("tunnel", tunnel);
     }
 
-    private static ConsoleException notFound(String subject, ConsoleState state) {
-        return new ConsoleException(
-                ConsoleException.NOT_FOUND,
+    private static QueryException notFound(String subject, ConsoleState state) {
+        return new QueryException(
+                404,
                 state.at() == null
                         ? "the fabric has no " + subject
                         : "the fabric had no %s at %s".formatted(subject, state.at()));
@@ -293,7 +291,7 @@ final class ConsoleApi implements AutoCloseable {
                             ? null
                             : "reports up to %s have expired".formatted(expiredUntil);
             return body.put("historyProblem", notice).set("history", history.get("entries"));
-        } catch (ConsoleException failed) {
+        } catch (QueryException failed) {
             return body.put("historyProblem", failed.getMessage());
         }
     }

@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
+import io.selvedge.node.diagnostics.QueryException;
 import io.selvedge.node.diagnostics.RequestUri;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -92,10 +93,10 @@ final class ConsoleHandler implements HttpHandler {
             SECURITY_HEADERS.forEach(exchange.getResponseHeaders()::set);
             try {
                 route(exchange);
-            } catch (ConsoleException rejected) {
+            } catch (QueryException rejected) {
                 sendProblem(exchange, rejected.status(), rejected.getMessage());
             } catch (IllegalArgumentException invalid) {
-                sendProblem(exchange, ConsoleException.BAD_REQUEST, invalid.getMessage());
+                sendProblem(exchange, 400, invalid.getMessage());
             } catch (RuntimeException failed) {
                 LOG.warn("failed to answer a console request", failed);
                 sendProblem(exchange, INTERNAL_ERROR, "the request failed: see the node's log");
@@ -111,15 +112,14 @@ final class ConsoleHandler implements HttpHandler {
                 || !HOST.matcher(hosts.getFirst()).matches()
                 || !headers(exchange, "Origin").stream()
                         .allMatch(("http://" + hosts.getFirst())::equals)) {
-            throw new ConsoleException(
-                    ConsoleException.FORBIDDEN,
+            throw new QueryException(
+                    403,
                     "the console accepts only requests from its own page: open it at 127.0.0.1 or"
                             + " localhost, with the link from 'selvedge console'");
         }
         if (!exchange.getRequestMethod().equals("GET")) {
             exchange.getResponseHeaders().set("Allow", "GET");
-            throw new ConsoleException(
-                    ConsoleException.METHOD_NOT_ALLOWED, "the console is read-only: use GET");
+            throw new QueryException(405, "the console is read-only: use GET");
         }
         var path = Objects.toString(exchange.getRequestURI().getRawPath(), "");
         var query = "?" + Objects.toString(exchange.getRequestURI().getRawQuery(), "");
@@ -133,7 +133,7 @@ final class ConsoleHandler implements HttpHandler {
         } else if (ConsoleFiles.find(path) instanceof ConsoleFiles.Content(var type, var text)) {
             send(exchange, OK, type, text.getBytes(UTF_8));
         } else {
-            throw new ConsoleException(ConsoleException.NOT_FOUND, "the console has no such file");
+            throw new QueryException(404, "the console has no such file");
         }
     }
 
@@ -158,21 +158,19 @@ final class ConsoleHandler implements HttpHandler {
             throws IOException, InterruptedException {
         // A page on another loopback port is the same site for cookies, but another origin.
         if (!List.of("same-origin", "none").containsAll(headers(exchange, "Sec-Fetch-Site"))) {
-            throw new ConsoleException(
-                    ConsoleException.FORBIDDEN, "other pages may not use the console's API");
+            throw new QueryException(403, "other pages may not use the console's API");
         }
         var match = API_PATH.matcher(path);
         if (!match.matches() || !isAuthenticated(exchange, match.group(1))) {
-            throw new ConsoleException(
-                    ConsoleException.UNAUTHORIZED,
+            throw new QueryException(
+                    401,
                     "the session is missing or has expired: run 'selvedge console' for a new link");
         }
         boolean isStream = match.group(2).equals("events");
         var permits = isStream ? streams : requests;
         if (!permits.tryAcquire()) {
-            throw new ConsoleException(
-                    ConsoleException.TOO_MANY_REQUESTS,
-                    "the console has too many viewers: close other tabs, or try again later");
+            throw new QueryException(
+                    429, "the console has too many viewers: close other tabs, or try again later");
         }
         try {
             if (isStream) {

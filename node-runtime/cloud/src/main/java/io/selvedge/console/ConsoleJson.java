@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.cfg.EnumFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
+import io.selvedge.node.diagnostics.QueryException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
@@ -39,16 +40,16 @@ final class ConsoleJson {
     /**
      * Returns the body of a response in the form {@code {"status": .., "body": ..}}.
      *
-     * @throws ConsoleException if the response is an error
+     * @throws QueryException if the response is an error
      */
     static ObjectNode body(String response) {
         try {
             var json = MAPPER.readTree(response);
-            int status = json.path("status").asInt(ConsoleException.UNAVAILABLE);
+            int status = json.path("status").asInt(503);
             if (status == OK && json.get("body") instanceof ObjectNode body) {
                 return body;
             }
-            throw new ConsoleException(status, json.at("/body/problem").asText());
+            throw new QueryException(status, json.at("/body/problem").asText());
         } catch (IOException malformed) {
             throw new UncheckedIOException(malformed);
         }

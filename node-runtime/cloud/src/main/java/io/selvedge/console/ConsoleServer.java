@@ -83,8 +83,7 @@ public final class ConsoleServer implements AutoCloseable {
         } catch (IOException failed) {
             return Json.write(
                     ApiResponse.problem(
-                            ConsoleException.UNAVAILABLE,
-                            "failed to open the console's port: " + failed.getMessage()));
+                            503, "failed to open the console's port: " + failed.getMessage()));
         }
     }
 

@@ -8,6 +8,7 @@ import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.FabricHealth;
+import io.selvedge.node.diagnostics.QueryException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -252,7 +253,7 @@ final class LiveConsoleState implements AutoCloseable {
         try {
             return ConsoleJson.body(sources.diagnostics().apply(new DiagnosticsRequest.Clusters()))
                     .path("clusters");
-        } catch (ConsoleException starting) {
+        } catch (QueryException starting) {
             return ConsoleJson.object().arrayNode();
         }
     }

@@ -9,6 +9,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
+import io.selvedge.node.diagnostics.QueryException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +41,7 @@ final class RecordedPathExplainer {
     /**
      * Explains the path between two ends, each given as a node's name or as an address.
      *
-     * @throws ConsoleException if an end belonged to no node
+     * @throws QueryException if an end belonged to no node
      */
     static ObjectNode explain(ConsoleSnapshot snapshot, String from, String to) {
         var explainer = new RecordedPathExplainer(snapshot);
@@ -159,8 +160,8 @@ final class RecordedPathExplainer {
         return Optional.ofNullable(snapshot.node(end))
                 .or(() -> ownerOf(end))
                 .orElseThrow(() ->
-                        new ConsoleException(
-                                ConsoleException.BAD_REQUEST,
+                        new QueryException(
+                                400,
                                 ("no node had the name or address '%s' at that time. The audit log"
                                                 + " does not record where pods ran: enter a node or"
                                                 + " an address, or return to the present")

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.console;
 
+import io.selvedge.node.diagnostics.QueryException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -52,7 +53,7 @@ final class SharedResults<V> {
     /**
      * Returns the stored result for a key, or runs the query on the calling thread.
      *
-     * @throws ConsoleException if too many other queries are running
+     * @throws QueryException if too many other queries are running
      */
     V get(Object key, Supplier<V> query) {
         var created = new Result<V>();
@@ -85,9 +86,8 @@ final class SharedResults<V> {
         var validFor = Duration.ZERO;
         try {
             if (!running.tryAcquire(QUEUE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new ConsoleException(
-                        ConsoleException.TOO_MANY_REQUESTS,
-                        "the console is busy with other queries: try again in a few seconds");
+                throw new QueryException(
+                        429, "the console is busy with other queries: try again in a few seconds");
             }
             try {
                 validFor = lifetime;

@@ -3,18 +3,12 @@
 package io.selvedge.cli.support;
 
 import io.selvedge.explain.RemoteClusterStatus;
-import io.selvedge.json.Json;
 import io.selvedge.model.EnumNames;
-import io.selvedge.node.diagnostics.ClustersReply;
 import io.selvedge.node.diagnostics.RemoteClusterReport;
 import java.util.List;
 
 /** Formats the remote clusters of a reply. */
 public record ClusterTable(List<RemoteClusterReport> clusters) {
-
-    public static ClusterTable of(JsonFieldReader response) {
-        return new ClusterTable(Json.fromTree(response.fields(), ClustersReply.class).clusters());
-    }
 
     /** Returns the table after an empty line, or an empty string if there are no clusters. */
     public String table() {

@@ -29,14 +29,6 @@ public record JsonFieldReader(Map<?, ?> fields) {
         return text.isEmpty() ? "" : Terminal.time(Instant.parse(text));
     }
 
-    public boolean flag(String field) {
-        return Boolean.TRUE.equals(fields.get(field));
-    }
-
-    public long number(String field) {
-        return fields.get(field) instanceof Number number ? number.longValue() : 0;
-    }
-
     public @Nullable JsonFieldReader object(String field) {
         return fields.get(field) instanceof Map<?, ?> map ? new JsonFieldReader(map) : null;
     }

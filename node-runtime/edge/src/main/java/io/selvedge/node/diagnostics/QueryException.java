@@ -8,7 +8,7 @@ public final class QueryException extends RuntimeException {
     private final int status;
 
     public QueryException(int status, String message) {
-        super(message);
+        super(message, null, false, false);
         this.status = status;
     }
 

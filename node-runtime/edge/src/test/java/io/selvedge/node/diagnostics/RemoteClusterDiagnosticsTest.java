@@ -87,7 +87,7 @@ class RemoteClusterDiagnosticsTest {
         var checks = query(new DiagnosticsRequest.Checks(null));
         assertThat(JsonSchemas.violations("checks.schema.json", Json.write(checks.fields())))
                 .isEmpty();
-        assertThat(ClusterTable.of(checks).table())
+        assertThat(clusters(checks).table())
                 .containsPattern("shanghai +10.101.0.0/16 +beijing +10.192.0.0/16");
 
         TranslatedCluster.of(SUZHOU, "10.194.0.0/16", Map.of("10.101.0.0/16", BEIJING.podCidr()))
@@ -131,7 +131,7 @@ class RemoteClusterDiagnosticsTest {
         assertThat(broken("edge1", "shanghai.connector")).contains("no route to cluster");
 
         set.publish(EDGE, new RemoteEdgeTunnels(new TreeSet<>(List.of(remote))));
-        assertThat(ClusterTable.of(query(new DiagnosticsRequest.Checks(null))).table())
+        assertThat(clusters(query(new DiagnosticsRequest.Checks(null))).table())
                 .containsPattern("edge1 +shanghai.edge1 +direct")
                 .containsPattern("edge1 +suzhou.edge1 +relay");
     }
@@ -205,7 +205,7 @@ class RemoteClusterDiagnosticsTest {
 
         assertThat(JsonSchemas.violations("checks.schema.json", Json.write(checks.fields())))
                 .isEmpty();
-        var clusters = ClusterTable.of(checks);
+        var clusters = clusters(checks);
         var health = Json.fromTree(checks.fields(), FabricHealth.class);
         assertThat(health.problems()).anyMatch(Problem::isError);
         assertThat(clusters.table())
@@ -306,5 +306,9 @@ class RemoteClusterDiagnosticsTest {
         assertThat(broken("edge1", "10.101.1.7:8080"))
                 .contains("does not answer", "network policies of cluster shanghai");
         assertThat(explain("edge1", "10.101.1.7:53/udp").object("broken")).isNull();
+    }
+
+    private static ClusterTable clusters(JsonFieldReader checks) {
+        return new ClusterTable(Json.fromTree(checks.fields(), ClustersReply.class).clusters());
     }
 }
