@@ -108,6 +108,7 @@ class WeakLinksIT {
     @Test
     @Order(4)
     void busyPodDelaysAnotherOnlyByQueueOfLink() throws IOException {
+        example.shape("none");
         var before = awaitSettled();
         fabric.run(
                 "edge1",
