@@ -71,6 +71,8 @@
     <logback.version>1.5.32</logback.version>
     <jspecify.version>1.0.1</jspecify.version>
     <json-schema-validator.version>1.5.9</json-schema-validator.version>
+    <!-- Version 5 needs Jackson 3. -->
+    <jsonschema-generator.version>4.38.0</jsonschema-generator.version>
 
     <junit.version>6.1.3</junit.version>
     <!-- Version 1.10 prints an unsolicited message in every test run. -->
@@ -415,6 +417,11 @@
         <groupId>com.networknt</groupId>
         <artifactId>json-schema-validator</artifactId>
         <version>${json-schema-validator.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.victools</groupId>
+        <artifactId>jsonschema-generator</artifactId>
+        <version>${jsonschema-generator.version}</version>
       </dependency>
     </dependencies>
   </dependencyManagement>

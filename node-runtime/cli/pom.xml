@@ -19,6 +19,7 @@
     <dependency><groupId>io.selvedge</groupId><artifactId>cloud</artifactId></dependency>
     <dependency><groupId>io.selvedge</groupId><artifactId>postgres</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>com.github.victools</groupId><artifactId>jsonschema-generator</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
