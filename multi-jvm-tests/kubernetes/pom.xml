@@ -28,6 +28,7 @@
       <dependencies>
         <dependency><groupId>io.selvedge</groupId><artifactId>cloud</artifactId><type>test-jar</type><scope>test</scope></dependency>
         <dependency><groupId>io.selvedge</groupId><artifactId>cluster-core</artifactId><type>test-jar</type><scope>test</scope></dependency>
+        <dependency><groupId>io.selvedge</groupId><artifactId>edge</artifactId><type>test-jar</type><scope>test</scope></dependency>
       </dependencies>
     </profile>
   </profiles>
