@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
-import io.selvedge.explain.ConnectivityExplanation.Check;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
+import io.selvedge.explain.ConnectivityExplanation.Requirement;
 import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
@@ -12,16 +12,16 @@ import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
+import io.selvedge.paths.PeerHealth.FailureStage;
 import io.selvedge.paths.PeerHealth.Fault;
-import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.PeerPath.PathType;
 import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.PeerPlan.IkeDaemon;
 import io.selvedge.plan.PlanReason;
 import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.Trusted;
+import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -35,17 +35,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConnectivityExplainer {
     private final ConnectivitySnapshot context;
-    private final Trusted<NodeGrant> here;
-    private final Trusted<NodeGrant> there;
+    private final TrustedPayload<NodeGrant> here;
+    private final TrustedPayload<NodeGrant> there;
     private final @Nullable PeerPlan peer;
     private final @Nullable PeerPlan connector;
     private final List<CheckResult> links = new ArrayList<>();
 
     private ConnectivityExplainer(
             ConnectivitySnapshot context,
-            Trusted<NodeGrant> here,
+            TrustedPayload<NodeGrant> here,
             Subject target,
-            Trusted<NodeGrant> there) {
+            TrustedPayload<NodeGrant> there) {
         this.context = context;
         this.here = here;
         this.there = there;
@@ -111,7 +111,7 @@ public final class ConnectivityExplainer {
         }
         var allowed =
                 new CheckResult(
-                        Check.COMMUNITY,
+                        Requirement.COMMUNITY,
                         State.OK,
                         "the admission records (grants) of both nodes allow traffic between"
                                 + " their pods",
@@ -120,9 +120,10 @@ public final class ConnectivityExplainer {
         return List.of(grantCheck, DeniedTrafficExplainer.of(view, from, to).orElse(allowed));
     }
 
-    private static CheckResult grantCheck(Trusted<NodeGrant> here, Trusted<NodeGrant> there) {
+    private static CheckResult grantCheck(
+            TrustedPayload<NodeGrant> here, TrustedPayload<NodeGrant> there) {
         return new CheckResult(
-                Check.GRANT,
+                Requirement.GRANT,
                 State.OK,
                 "%s has %s, %s has %s".formatted(name(here), pods(here), name(there), pods(there)),
                 List.of(here.record(), there.record()),
@@ -134,7 +135,7 @@ public final class ConnectivityExplainer {
         return new ConnectivityExplanation(
                 from,
                 to,
-                List.of(new CheckResult(Check.GRANT, State.FAILED, message, List.of(), fix)));
+                List.of(new CheckResult(Requirement.GRANT, State.FAILED, message, List.of(), fix)));
     }
 
     private static boolean isStandby(ConnectivitySnapshot context, PeerPlan connector) {
@@ -188,15 +189,15 @@ public final class ConnectivityExplainer {
             checkIke();
             var allowed = allowReason();
             step(
-                    Check.FILTER,
-                    Step.FIREWALL,
+                    Requirement.FILTER,
+                    FailureStage.FIREWALL,
                     "filter",
                     new PlanReason(
                             "no local firewall drops the probes",
                             allowed == null ? List.of() : allowed.records()));
             step(
-                    Check.ROUTE,
-                    Step.ROUTE,
+                    Requirement.ROUTE,
+                    FailureStage.ROUTE,
                     "routes",
                     new PlanReason(routes(), nextHop().reason().records()));
             checkProbes();
@@ -207,12 +208,12 @@ public final class ConnectivityExplainer {
     private boolean checkCommunity() {
         var why = allowReason();
         if (why != null) {
-            addPassed(Check.COMMUNITY, why.rule(), why.records());
+            addPassed(Requirement.COMMUNITY, why.rule(), why.records());
             return true;
         }
         if (here.payload().podCidrs().isEmpty() || there.payload().podCidrs().isEmpty()) {
             addPassed(
-                    Check.COMMUNITY,
+                    Requirement.COMMUNITY,
                     "one of the nodes has no pods, so only node-to-node traffic applies",
                     List.of());
             return true;
@@ -249,7 +250,7 @@ public final class ConnectivityExplainer {
     private boolean path() {
         if (peer == null) {
             addBroken(
-                    Check.PATH,
+                    Requirement.PATH,
                     "no connector is known and there is no direct path",
                     List.of(),
                     "add a connector to the Fabric resource and check that its node"
@@ -260,13 +261,13 @@ public final class ConnectivityExplainer {
         var planned = peer.reason();
         if (path == null) {
             addUnknown(
-                    Check.PATH,
+                    Requirement.PATH,
                     "planned but not attempted yet: " + planned.rule(),
                     planned.records());
         } else if (path.state() == PeerPath.State.UP) {
             var relayFallback = path.type() == PathType.RELAY ? relayFallback() : null;
             add(
-                    Check.PATH,
+                    Requirement.PATH,
                     relayFallback == null ? State.OK : State.DEGRADED,
                     "%s for %s; %s"
                             .formatted(
@@ -277,9 +278,9 @@ public final class ConnectivityExplainer {
                     "");
         } else {
             var own = fault();
-            var cause = own != null && own.step() == Step.NODE ? own.text() : null;
+            var cause = own != null && own.step() == FailureStage.NODE ? own.text() : null;
             addBroken(
-                    Check.PATH,
+                    Requirement.PATH,
                     "no path for %s; %s"
                             .formatted(
                                     age(path.sinceMillis()),
@@ -296,7 +297,7 @@ public final class ConnectivityExplainer {
      */
     private @Nullable String relayFallback() {
         var fault = fault();
-        return fault != null && fault.step() == Step.RELAYED ? fault.text() : null;
+        return fault != null && fault.step() == FailureStage.RELAYED ? fault.text() : null;
     }
 
     private String describePath(PeerPath path) {
@@ -327,20 +328,21 @@ public final class ConnectivityExplainer {
         var path = context.paths().get(nextHop.name());
         var records = nextHop.reason().records();
         var fault =
-                context.faults().get(nextHop.daemon() == Daemon.RELAY ? "ipsec" : "ipsec-direct");
+                context.faults()
+                        .get(nextHop.daemon() == IkeDaemon.RELAY ? "ipsec" : "ipsec-direct");
         if (path != null && path.state() == PeerPath.State.UP) {
             var description =
                     "IKE SA %s with %s".formatted(commaSeparated(path.ikeIds()), nextHop.name());
             if (fault == null) {
-                addPassed(Check.IKE, description, records);
+                addPassed(Requirement.IKE, description, records);
             } else {
-                add(Check.IKE, State.DEGRADED, description + "; " + fault, records, "");
+                add(Requirement.IKE, State.DEGRADED, description + "; " + fault, records, "");
             }
         } else if (path == null) {
-            addUnknown(Check.IKE, "no IKE SA with %s yet".formatted(nextHop.name()), records);
+            addUnknown(Requirement.IKE, "no IKE SA with %s yet".formatted(nextHop.name()), records);
         } else {
             addBroken(
-                    Check.IKE,
+                    Requirement.IKE,
                     fault == null ? "no IKE SA with " + nextHop.name() : fault,
                     records,
                     fault == null ? missingTunnelCause() : "");
@@ -389,7 +391,8 @@ public final class ConnectivityExplainer {
      * diagnosis found that packets are dropped at this step, or if the component has a fault and
      * the peer is not healthy.
      */
-    private void step(Check link, Step step, String component, PlanReason healthyReason) {
+    private void step(
+            Requirement link, FailureStage step, String component, PlanReason healthyReason) {
         var fault = fault();
         var own = context.faults().get(component);
         if (fault != null && fault.step() == step) {
@@ -409,7 +412,7 @@ public final class ConnectivityExplainer {
     private void checkProbes() {
         var health = health();
         if (health == null || health.health() == PathHealth.UNKNOWN) {
-            addUnknown(Check.PROBES, "no probe has completed recently", List.of());
+            addUnknown(Requirement.PROBES, "no probe has completed recently", List.of());
             return;
         }
         boolean never = health.lastReplyAt() == HealthProbeHistory.ProbeSummary.NEVER;
@@ -419,7 +422,7 @@ public final class ConnectivityExplainer {
         switch (health.health()) {
             case HEALTHY, DEGRADED ->
                     add(
-                            Check.PROBES,
+                            Requirement.PROBES,
                             fault == null ? State.OK : State.DEGRADED,
                             "answered %s ago%s"
                                     .formatted(since, fault == null ? "" : "; " + diagnosis),
@@ -427,7 +430,7 @@ public final class ConnectivityExplainer {
                             "");
             case DOWN ->
                     addBroken(
-                            Check.PROBES,
+                            Requirement.PROBES,
                             never
                                     ? "no probe has ever been answered"
                                     : "no probe answered for " + since,
@@ -465,28 +468,29 @@ public final class ConnectivityExplainer {
                 : seconds < 7200 ? seconds / 60 + " min" : seconds / 3600 + " h";
     }
 
-    private static String name(Trusted<NodeGrant> grant) {
+    private static String name(TrustedPayload<NodeGrant> grant) {
         return grant.payload().name();
     }
 
-    private static String pods(Trusted<NodeGrant> grant) {
+    private static String pods(TrustedPayload<NodeGrant> grant) {
         var cidrs = grant.payload().podCidrs();
         return cidrs.isEmpty() ? "no pods" : "pods in " + commaSeparated(cidrs);
     }
 
-    private void addPassed(Check link, String message, List<String> records) {
+    private void addPassed(Requirement link, String message, List<String> records) {
         add(link, State.OK, message, records, "");
     }
 
-    private void addUnknown(Check link, String message, List<String> records) {
+    private void addUnknown(Requirement link, String message, List<String> records) {
         add(link, State.UNKNOWN, message, records, "try again in a few seconds");
     }
 
-    private void addBroken(Check link, String message, List<String> records, String fix) {
+    private void addBroken(Requirement link, String message, List<String> records, String fix) {
         add(link, State.FAILED, message, records, fix);
     }
 
-    private void add(Check link, State state, String message, List<String> records, String fix) {
+    private void add(
+            Requirement link, State state, String message, List<String> records, String fix) {
         links.add(new CheckResult(link, state, message, records, fix));
     }
 }

@@ -32,7 +32,7 @@ public record ConnectivityExplanation(String from, String to, List<CheckResult> 
     /**
      * The requirements for pod traffic between two nodes, in the order in which they are checked.
      */
-    public enum Check {
+    public enum Requirement {
         /** Both nodes have a grant, so they belong to the fabric. */
         GRANT,
         /** Between clusters: the host has admitted both clusters. */
@@ -77,7 +77,7 @@ public record ConnectivityExplanation(String from, String to, List<CheckResult> 
      *     the fix
      */
     public record CheckResult(
-            Check link, State state, String message, List<String> records, String fix) {
+            Requirement link, State state, String message, List<String> records, String fix) {
         public CheckResult {
             records = List.copyOf(records);
         }
@@ -88,7 +88,9 @@ public record ConnectivityExplanation(String from, String to, List<CheckResult> 
          */
         boolean isSymptom() {
             return !fix.isEmpty()
-                    && (link == Check.PATH || link == Check.IKE || link == Check.PROBES);
+                    && (link == Requirement.PATH
+                            || link == Requirement.IKE
+                            || link == Requirement.PROBES);
         }
 
         boolean isDiagnosisPending() {

@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
-import io.selvedge.explain.ConnectivityExplanation.Check;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
+import io.selvedge.explain.ConnectivityExplanation.Requirement;
 import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.Trusted;
+import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -44,7 +44,7 @@ public final class DeniedTrafficExplainer {
         if (here.payload().isIsolatedFrom(there.payload())) {
             var edge = here.payload().isEdge() ? here : there;
             return new CheckResult(
-                    Check.COMMUNITY,
+                    Requirement.COMMUNITY,
                     State.FAILED,
                     edge.payload().name() + " does not allow traffic with pods in the cloud",
                     List.of(edge.record()),
@@ -65,7 +65,7 @@ public final class DeniedTrafficExplainer {
                                 there.payload().name(),
                                 communities(there));
         return new CheckResult(
-                Check.COMMUNITY,
+                Requirement.COMMUNITY,
                 State.FAILED,
                 shared.isEmpty()
                         ? memberships + ", so traffic between their pods is not allowed"
@@ -92,11 +92,11 @@ public final class DeniedTrafficExplainer {
                         .formatted(member.communities().first(), cluster, joining.name());
     }
 
-    private static Trusted<NodeGrant> grant(View view, Subject node) {
+    private static TrustedPayload<NodeGrant> grant(View view, Subject node) {
         return Objects.requireNonNull(view.grant(node));
     }
 
-    private static String communities(Trusted<NodeGrant> grant) {
+    private static String communities(TrustedPayload<NodeGrant> grant) {
         var names = grant.payload().communities();
         return names.isEmpty() ? "no Community" : String.join(", ", names);
     }

@@ -4,7 +4,7 @@ package io.selvedge.explain;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.replication.trust.ClusterSetView;
-import io.selvedge.replication.trust.TrustedCluster;
+import io.selvedge.replication.trust.TrustedMemberCluster;
 import io.selvedge.replication.trust.View;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -105,7 +105,7 @@ public final class PodAddressResolver {
 
     /** Returns this cluster's address for the pod that a cluster reaches at an address. */
     private static Optional<IpAddress> meaningIn(
-            ClusterSetView set, TrustedCluster cluster, IpAddress address) {
+            ClusterSetView set, TrustedMemberCluster cluster, IpAddress address) {
         var exposed = cluster.admission().translation().toExposed(address);
         return set.clusters().values().stream()
                         .anyMatch(each -> each.published().permits(exposed.asCidr()))

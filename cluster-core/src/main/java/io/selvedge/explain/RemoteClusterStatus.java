@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
-import io.selvedge.model.ClusterRoutes.Route;
-import io.selvedge.model.ClusterRoutes.State;
 import io.selvedge.model.RemoteCidrLimits;
+import io.selvedge.model.RemoteClusterRoutes.Route;
+import io.selvedge.model.RemoteClusterRoutes.State;
 import io.selvedge.model.Subject;
-import io.selvedge.paths.ClusterPath;
+import io.selvedge.paths.RemoteClusterPath;
 import io.selvedge.replication.trust.ClusterSetView;
 import io.selvedge.replication.trust.View;
 import java.time.Duration;
@@ -53,7 +53,7 @@ public record RemoteClusterStatus(
      * @param paths the node's current path to each cluster, by name
      */
     public static SortedMap<String, RemoteClusterStatus> ofNode(
-            View view, Subject self, Map<String, ClusterPath> paths) {
+            View view, Subject self, Map<String, RemoteClusterPath> paths) {
         var set = view.clusterSet();
         var settings = view.settings();
         var own = view.grant(self);
@@ -87,7 +87,7 @@ public record RemoteClusterStatus(
      * set, with the best route that a connector reports.
      */
     public static SortedMap<String, RemoteClusterStatus> ofFabric(
-            View view, Subject self, Map<String, ClusterPath> paths) {
+            View view, Subject self, Map<String, RemoteClusterPath> paths) {
         var all = ofNode(view, self, paths);
         var own = view.grant(self);
         if (own != null && !own.payload().isEdge()) {

@@ -2,18 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
-import io.selvedge.explain.ConnectivityExplanation.Check;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
+import io.selvedge.explain.ConnectivityExplanation.Requirement;
 import io.selvedge.explain.ConnectivityExplanation.State;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.Subject;
-import io.selvedge.paths.ClusterPath;
 import io.selvedge.paths.PeerPath;
+import io.selvedge.paths.RemoteClusterPath;
 import io.selvedge.paths.RemoteEdgePath;
 import io.selvedge.replication.trust.ClusterSetView;
-import io.selvedge.replication.trust.TrustedCluster;
+import io.selvedge.replication.trust.TrustedMemberCluster;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -30,14 +30,14 @@ public final class RemoteConnectivityExplainer {
     private final ClusterSetView set;
     private final NodeGrant node;
     private final String member;
-    private final RemoteTarget target;
+    private final RemoteClusterTarget target;
     private final List<CheckResult> links = new ArrayList<>();
     private List<String> records = List.of();
 
-    private RemoteConnectivityExplainer(View view, Subject from, RemoteTarget target) {
+    private RemoteConnectivityExplainer(View view, Subject from, RemoteClusterTarget target) {
         this.set = view.clusterSet();
         this.node = Objects.requireNonNull(view.grant(from)).payload();
-        this.member = node.isEdge() ? node.name() : ClusterAdmission.CLOUD_MEMBER;
+        this.member = node.isEdge() ? node.name() : ClusterSetAdmission.CLOUD_MEMBER;
         this.target = target;
     }
 
@@ -45,7 +45,8 @@ public final class RemoteConnectivityExplainer {
      * Returns the checks that need only records, up to the first failure. The view must contain the
      * grant of the source node.
      */
-    public static List<CheckResult> checkRecords(View view, Subject from, RemoteTarget target) {
+    public static List<CheckResult> checkRecords(
+            View view, Subject from, RemoteClusterTarget target) {
         var explainer = new RemoteConnectivityExplainer(view, from, target);
         explainer.checkRecords();
         return List.copyOf(explainer.links);
@@ -57,14 +58,16 @@ public final class RemoteConnectivityExplainer {
      * @param clusters the node's current path to each cluster, by name
      */
     public static ConnectivityExplanation explain(
-            ConnectivitySnapshot context, Map<String, ClusterPath> clusters, RemoteTarget target) {
+            ConnectivitySnapshot context,
+            Map<String, RemoteClusterPath> clusters,
+            RemoteClusterTarget target) {
         var self = context.plan().self();
         var explainer = new RemoteConnectivityExplainer(context.view(), self, target);
         if (explainer.checkRecords()) {
             var edge = explainer.pathToEdge(clusters.get(target.cluster()));
             if (edge != null && edge.endpoint() != null) {
                 explainer.pass(
-                        Check.PATH,
+                        Requirement.PATH,
                         "direct tunnel to the edge %s at %s, without any connector; %s"
                                 .formatted(
                                         target.name(), edge.endpoint().address(), edge.reason()));
@@ -75,8 +78,8 @@ public final class RemoteConnectivityExplainer {
                                 .get(target.cluster()),
                         edge == null ? "" : "; the edges use no direct tunnel: " + edge.reason());
             }
-            explainer.checkComponent(Check.FILTER, context.faults().get("filter"));
-            explainer.checkComponent(Check.ROUTE, context.faults().get("routes"));
+            explainer.checkComponent(Requirement.FILTER, context.faults().get("filter"));
+            explainer.checkComponent(Requirement.ROUTE, context.faults().get("routes"));
         }
         return new ConnectivityExplanation(explainer.node.name(), target.name(), explainer.links);
     }
@@ -89,14 +92,14 @@ public final class RemoteConnectivityExplainer {
         }
         records = Stream.concat(home.records().stream(), remote.records().stream()).toList();
         pass(
-                Check.ADMISSION,
+                Requirement.ADMISSION,
                 "host %s has admitted the clusters %s and %s"
                         .formatted(set.host(), home.name(), remote.name()));
         explainTranslation(remote);
         return checkCommunity(home, remote) && checkProfiles(home, remote);
     }
 
-    private void explainTranslation(TrustedCluster remote) {
+    private void explainTranslation(TrustedMemberCluster remote) {
         var prefixes = TranslatedPrefix.between(set, remote.name());
         if (prefixes.isEmpty()) {
             return;
@@ -104,7 +107,7 @@ public final class RemoteConnectivityExplainer {
         var address = target.address();
         var real = address == null ? null : TranslatedPrefix.realAddress(set, remote, address);
         pass(
-                Check.TRANSLATION,
+                Requirement.TRANSLATION,
                 (Objects.equals(real, address)
                                 ? ""
                                 : "%s is the pod %s of %s; "
@@ -115,7 +118,7 @@ public final class RemoteConnectivityExplainer {
     private boolean failAdmission() {
         if (!set.isMember()) {
             return fail(
-                    Check.ADMISSION,
+                    Requirement.ADMISSION,
                     "this cluster has no node %s, and is in no cluster set"
                             .formatted(target.text()),
                     "check the name, or connect the clusters with 'selvedge cluster invite' on the host and 'selvedge cluster join' on the member");
@@ -124,7 +127,7 @@ public final class RemoteConnectivityExplainer {
         var problem = set.problems().get(name);
         if (problem != null) {
             return fail(
-                    Check.ADMISSION,
+                    Requirement.ADMISSION,
                     "cluster %s is not admitted: %s"
                             .formatted(
                                     name,
@@ -133,20 +136,20 @@ public final class RemoteConnectivityExplainer {
         }
         return name.isEmpty()
                 ? fail(
-                        Check.ADMISSION,
+                        Requirement.ADMISSION,
                         "%s belongs to a cluster that is not admitted (one of: %s)"
                                 .formatted(
                                         target.text(), String.join(", ", set.problems().keySet())),
                         "run 'selvedge doctor' to see the reason and the fix for each cluster")
                 : fail(
-                        Check.ADMISSION,
+                        Requirement.ADMISSION,
                         "cluster %s is not admitted, and this cluster has no node %s"
                                 .formatted(name, target.text()),
                         "check the name with 'selvedge cluster list'; "
                                 + RemoteClusterStatus.inviteFix(set.host(), name));
     }
 
-    private boolean checkCommunity(TrustedCluster home, TrustedCluster remote) {
+    private boolean checkCommunity(TrustedMemberCluster home, TrustedMemberCluster remote) {
         var here = communities(home, member);
         var there = communities(remote, target.member());
         var source = home.name() + "." + member;
@@ -157,7 +160,7 @@ public final class RemoteConnectivityExplainer {
                 return failMissingProfile(remote);
             }
             return fail(
-                    Check.COMMUNITY,
+                    Requirement.COMMUNITY,
                     "%s belongs to cluster %s, but to no member that shares a Community with %s"
                             .formatted(target.text(), remote.name(), source),
                     communityFix(
@@ -169,13 +172,13 @@ public final class RemoteConnectivityExplainer {
         shared.retainAll(there);
         if (shared.isEmpty()) {
             return fail(
-                    Check.COMMUNITY,
+                    Requirement.COMMUNITY,
                     "no shared Community contains both members: %s is in %s and %s is in %s"
                             .formatted(source, list(here), target.name(), list(there)),
                     communityFix(source, target.name()));
         }
         pass(
-                Check.COMMUNITY,
+                Requirement.COMMUNITY,
                 "%s and %s are both in %s".formatted(source, target.name(), list(shared)));
         return true;
     }
@@ -185,8 +188,8 @@ public final class RemoteConnectivityExplainer {
                 .formatted(set.host(), one, other);
     }
 
-    private boolean checkProfiles(TrustedCluster home, TrustedCluster remote) {
-        var own = new RemoteTarget(node.name(), home.name(), member, null);
+    private boolean checkProfiles(TrustedMemberCluster home, TrustedMemberCluster remote) {
+        var own = new RemoteClusterTarget(node.name(), home.name(), member, null);
         if (!checkProfile(home, own) || !checkProfile(remote, target)) {
             return false;
         }
@@ -202,21 +205,21 @@ public final class RemoteConnectivityExplainer {
                                 ? there.stream().anyMatch(other -> other.isV6() == one.isV6())
                                 : address.isV6() == one.isV6())) {
             return fail(
-                    Check.PROFILE,
+                    Requirement.PROFILE,
                     "the pods have no IP family in common: " + message,
                     "use pod addresses of the same IP family in both clusters");
         }
-        pass(Check.PROFILE, message);
+        pass(Requirement.PROFILE, message);
         return true;
     }
 
-    private boolean checkProfile(TrustedCluster cluster, RemoteTarget pods) {
+    private boolean checkProfile(TrustedMemberCluster cluster, RemoteClusterTarget pods) {
         if (cluster.profile() == null) {
             return failMissingProfile(cluster);
         }
         return !pods.podCidrs(set).isEmpty()
                 || fail(
-                        Check.PROFILE,
+                        Requirement.PROFILE,
                         "the profile of cluster %s lists no pod CIDR for the member %s"
                                 .formatted(cluster.name(), pods.name()),
                         ("in cluster %1$s, check that the authority is running, and that the member is an enrolled edge with pod CIDRs within %2$s;"
@@ -224,16 +227,16 @@ public final class RemoteConnectivityExplainer {
                                 .formatted(cluster.name(), cluster.admission().podCidrs()));
     }
 
-    private boolean failMissingProfile(TrustedCluster cluster) {
+    private boolean failMissingProfile(TrustedMemberCluster cluster) {
         return fail(
-                Check.PROFILE,
+                Requirement.PROFILE,
                 "the profile of cluster %s, which lists its connectors and pod CIDRs, has not arrived"
                         .formatted(cluster.name()),
                 "run 'selvedge doctor' in both clusters, and check that their authorities are running and that they reach host "
                         + set.host());
     }
 
-    private @Nullable RemoteEdgePath pathToEdge(@Nullable ClusterPath cluster) {
+    private @Nullable RemoteEdgePath pathToEdge(@Nullable RemoteClusterPath cluster) {
         var edges = cluster == null ? List.<RemoteEdgePath>of() : cluster.edges();
         return edges.stream()
                 .filter(path -> path.edge().uid().equals(target.member()))
@@ -248,7 +251,7 @@ public final class RemoteConnectivityExplainer {
         var route = status == null ? null : status.route();
         if (status == null || route == null) {
             add(
-                    Check.PATH,
+                    Requirement.PATH,
                     State.UNKNOWN,
                     "no route to cluster %s has been selected yet".formatted(target.cluster()),
                     "try again in a few seconds");
@@ -258,19 +261,19 @@ public final class RemoteConnectivityExplainer {
         var firstHop = via == null ? null : context.paths().get(via);
         if (firstHop != null && firstHop.state() != PeerPath.State.UP) {
             fail(
-                    Check.PATH,
+                    Requirement.PATH,
                     "no route to cluster %s: the tunnel to the connector %s is down%s"
                             .formatted(status.name(), via, note),
                     "run 'selvedge why-not %s %s'".formatted(node.name(), via));
-        } else if (route.state() == ClusterRoutes.State.DOWN) {
+        } else if (route.state() == RemoteClusterRoutes.State.DOWN) {
             fail(
-                    Check.PATH,
+                    Requirement.PATH,
                     "no route to cluster %s: %s%s".formatted(status.name(), status.problem(), note),
                     "run 'selvedge doctor' on a cloud node of each cluster");
         } else {
-            boolean relayed = route.state() == ClusterRoutes.State.RELAYED;
+            boolean relayed = route.state() == RemoteClusterRoutes.State.RELAYED;
             add(
-                    Check.PATH,
+                    Requirement.PATH,
                     relayed ? State.DEGRADED : State.OK,
                     "%s to the connector %s.%s%s%s"
                             .formatted(
@@ -283,13 +286,14 @@ public final class RemoteConnectivityExplainer {
         }
     }
 
-    private void checkComponent(Check link, @Nullable String fault) {
+    private void checkComponent(Requirement link, @Nullable String fault) {
         if (fault != null) {
             add(link, State.DEGRADED, fault, "");
         }
     }
 
-    private static SortedSet<String> communities(TrustedCluster cluster, @Nullable String member) {
+    private static SortedSet<String> communities(
+            TrustedMemberCluster cluster, @Nullable String member) {
         var names = new TreeSet<String>();
         cluster.admission()
                 .communities()
@@ -305,17 +309,17 @@ public final class RemoteConnectivityExplainer {
         return communities.isEmpty() ? "no shared Community" : String.join(", ", communities);
     }
 
-    private void pass(Check link, String message) {
+    private void pass(Requirement link, String message) {
         add(link, State.OK, message, "");
     }
 
     /** Adds a failed check and returns false. */
-    private boolean fail(Check link, String message, String fix) {
+    private boolean fail(Requirement link, String message, String fix) {
         add(link, State.FAILED, message, fix);
         return false;
     }
 
-    private void add(Check link, State state, String message, String fix) {
+    private void add(Requirement link, State state, String message, String fix) {
         links.add(new CheckResult(link, state, message, records, fix));
     }
 }

@@ -5,7 +5,7 @@ package io.selvedge.explain;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.replication.trust.ClusterSetView;
-import io.selvedge.replication.trust.TrustedCluster;
+import io.selvedge.replication.trust.TrustedMemberCluster;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -30,7 +30,8 @@ public record TranslatedPrefix(String cluster, Cidr podCIDR, String from, Cidr r
                 : Stream.concat(of(remote, own), of(own, remote)).toList();
     }
 
-    private static Stream<TranslatedPrefix> of(TrustedCluster cluster, TrustedCluster from) {
+    private static Stream<TranslatedPrefix> of(
+            TrustedMemberCluster cluster, TrustedMemberCluster from) {
         return cluster.published().podCidrs().stream()
                 .map(exposed ->
                         new TranslatedPrefix(
@@ -41,12 +42,13 @@ public record TranslatedPrefix(String cluster, Cidr podCIDR, String from, Cidr r
                 .filter(each -> !each.podCIDR.equals(each.reachedAt));
     }
 
-    private static Cidr local(TrustedCluster in, Cidr exposed) {
+    private static Cidr local(TrustedMemberCluster in, Cidr exposed) {
         return Cidr.of(in.admission().translation().toLocal(exposed.base()), exposed.length());
     }
 
     /** Returns the address that a pod has in its own cluster, given its address in this cluster. */
-    static IpAddress realAddress(ClusterSetView set, TrustedCluster cluster, IpAddress local) {
+    static IpAddress realAddress(
+            ClusterSetView set, TrustedMemberCluster cluster, IpAddress local) {
         return cluster.admission().translation().toLocal(set.translation().toExposed(local));
     }
 

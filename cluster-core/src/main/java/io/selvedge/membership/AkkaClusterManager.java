@@ -87,12 +87,12 @@ public final class AkkaClusterManager implements AutoCloseable {
     /** The factor by which an edge polls less often while its membership is stable. */
     private static final int IDLE_POLL_FACTOR = 5;
 
-    private final ClusterSettings settings;
-    private final ClusterTimings timings;
+    private final AkkaClusterSettings settings;
+    private final AkkaClusterTimings timings;
     private final ReachableNodes reachableNodes;
-    private final ClusterComponent component;
+    private final AkkaClusterComponent component;
     private final Config config;
-    private final UnresponsiveNodes unresponsiveNodes = new UnresponsiveNodes();
+    private final UnresponsiveNodeTracker unresponsiveNodes = new UnresponsiveNodeTracker();
 
     /**
      * The manager's thread. It has the lowest priority, which all Akka threads inherit, so that
@@ -125,15 +125,15 @@ public final class AkkaClusterManager implements AutoCloseable {
     private RejoinNotifier rejoinNotifier = new RejoinNotifier();
 
     private AkkaClusterManager(
-            ClusterSettings settings,
-            ClusterTimings timings,
+            AkkaClusterSettings settings,
+            AkkaClusterTimings timings,
             ReachableNodes reachableNodes,
-            ClusterComponent component) {
+            AkkaClusterComponent component) {
         this.settings = settings;
         this.timings = timings;
         this.reachableNodes = reachableNodes;
         this.component = component;
-        this.config = ClusterConfig.render(settings, component);
+        this.config = AkkaClusterConfig.render(settings, component);
         this.backoff = timings.restart();
     }
 
@@ -142,10 +142,10 @@ public final class AkkaClusterManager implements AutoCloseable {
      * call to {@link #update}.
      */
     public static AkkaClusterManager start(
-            ClusterSettings settings,
-            ClusterTimings timings,
+            AkkaClusterSettings settings,
+            AkkaClusterTimings timings,
             ReachableNodes reachableNodes,
-            ClusterComponent component) {
+            AkkaClusterComponent component) {
         var manager = new AkkaClusterManager(settings, timings, reachableNodes, component);
         manager.thread.execute(manager::startSystem);
         manager.thread.execute(manager::poll);
@@ -172,9 +172,9 @@ public final class AkkaClusterManager implements AutoCloseable {
      * Returns the Akka cluster members as this node currently sees them, or an empty list if the
      * node has not joined a cluster.
      */
-    public List<ClusterMember> members() {
+    public List<AkkaClusterMember> members() {
         var current = running;
-        return current == null ? List.of() : ClusterMember.seenBy(current.system());
+        return current == null ? List.of() : AkkaClusterMember.seenBy(current.system());
     }
 
     /** Returns the mailbox counters, which are shared across restarts of the actor system. */

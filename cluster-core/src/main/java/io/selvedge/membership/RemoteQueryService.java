@@ -14,7 +14,7 @@ import java.util.concurrent.Semaphore;
 /**
  * Answers the one-line text queries that other nodes send with {@link AkkaClusterManager#query}.
  */
-public final class RemoteQueryService implements ClusterComponent {
+public final class RemoteQueryService implements AkkaClusterComponent {
     static final String ACTOR_NAME = "answers";
     static final int MAX_CONCURRENT = 8;
 

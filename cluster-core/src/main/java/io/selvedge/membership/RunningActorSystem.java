@@ -40,8 +40,8 @@ record RunningActorSystem(ActorSystem<?> system, Cluster cluster, long startNano
      * member as reachable until the member is removed.
      */
     boolean reachesCloudMember() {
-        return ClusterMember.seenBy(system).stream()
-                .filter(member -> member.dataCenter().equals(ClusterSettings.CLOUD))
+        return AkkaClusterMember.seenBy(system).stream()
+                .filter(member -> member.dataCenter().equals(AkkaClusterSettings.CLOUD))
                 .anyMatch(member ->
                         member.reachable()
                                 && !member.status().equals(MemberStatus.down().toString()));

@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  * outside the translated prefixes.
  *
  * <p>The two prefixes of a pair differ, and have the same IP family and length. No two prefixes of
- * the same form overlap, and none overlaps {@link ClusterAdmission#CONTROL_RANGE}. The constructor
- * throws {@link IllegalArgumentException} otherwise. The local prefix of one pair may overlap the
- * exposed prefix of another, which is the usual case for equal pod CIDRs, so an address must never
- * be converted twice.
+ * the same form overlap, and none overlaps {@link ClusterSetAdmission#CONTROL_RANGE}. The
+ * constructor throws {@link IllegalArgumentException} otherwise. The local prefix of one pair may
+ * overlap the exposed prefix of another, which is the usual case for equal pod CIDRs, so an address
+ * must never be converted twice.
  *
  * @param own the exposed prefix of each translated pod CIDR of this cluster
  * @param aliases the exposed prefix of another cluster for each alias. An alias is the local form
@@ -44,14 +44,14 @@ public record AddressTranslation(SortedMap<Cidr, Cidr> own, SortedMap<Cidr, Cidr
             new AddressTranslation(new TreeMap<>(), new TreeMap<>());
 
     public AddressTranslation {
-        if (own.size() > ClusterAdmission.MAX_POD_CIDRS || aliases.size() > MAX_ALIASES) {
+        if (own.size() > ClusterSetAdmission.MAX_POD_CIDRS || aliases.size() > MAX_ALIASES) {
             throw new IllegalArgumentException(
                     "a cluster can have at most %d translated pod CIDRs and %d aliases"
-                            .formatted(ClusterAdmission.MAX_POD_CIDRS, MAX_ALIASES));
+                            .formatted(ClusterSetAdmission.MAX_POD_CIDRS, MAX_ALIASES));
         }
         own = Collections.unmodifiableSortedMap(new TreeMap<>(own));
         aliases = Collections.unmodifiableSortedMap(new TreeMap<>(aliases));
-        var locals = new TreeSet<>(List.of(ClusterAdmission.CONTROL_RANGE));
+        var locals = new TreeSet<>(List.of(ClusterSetAdmission.CONTROL_RANGE));
         var exposed = new TreeSet<>(locals);
         for (var pair : pairs(own, aliases)) {
             if (pair.local().isV6() != pair.exposed().isV6()

@@ -27,9 +27,9 @@ public sealed interface AuthorityConstraints {
      * The constraints of a site authority. It may grant only edge nodes in the listed sites, with
      * addresses from the listed ranges, and may revoke only nodes that it could have granted.
      */
-    record OfSites(SortedSet<String> sites, SortedSet<Cidr> podCidrs, Cidr fabricCidr)
+    record LimitedToSites(SortedSet<String> sites, SortedSet<Cidr> podCidrs, Cidr fabricCidr)
             implements AuthorityConstraints {
-        public OfSites {
+        public LimitedToSites {
             sites = Collections.unmodifiableSortedSet(new TreeSet<>(sites));
             podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
         }

@@ -32,7 +32,7 @@ public record ClusterSetIntent(
         SortedSet<Cidr> nodeCidrs,
         SortedSet<Cidr> remoteCidrs,
         SortedSet<Cidr> translationPool,
-        SortedMap<String, DeclaredCluster> clusters,
+        SortedMap<String, DeclaredMemberCluster> clusters,
         SortedMap<String, SortedSet<String>> communities,
         SortedSet<String> deletedNodes,
         SortedMap<String, Payload> records) {
@@ -70,12 +70,12 @@ public record ClusterSetIntent(
      *
      * @param cidrs the prefixes in which the cluster's pods must be; if empty, the cluster is
      *     limited to the pod CIDRs with which it joined
-     * @param exportNamespaces see {@link ClusterAdmission#exportNamespaces}
+     * @param exportNamespaces see {@link ClusterSetAdmission#exportNamespaces}
      * @param translateCidrs whether overlapping prefixes are translated when the cluster joins
      */
-    public record DeclaredCluster(
+    public record DeclaredMemberCluster(
             SortedSet<Cidr> cidrs, SortedSet<String> exportNamespaces, boolean translateCidrs) {
-        public DeclaredCluster {
+        public DeclaredMemberCluster {
             cidrs = Collections.unmodifiableSortedSet(new TreeSet<>(cidrs));
             exportNamespaces = Collections.unmodifiableSortedSet(new TreeSet<>(exportNamespaces));
         }

@@ -84,7 +84,7 @@ public record ExportedService(ServiceSpec spec) implements Payload {
                         service.clusterIps().isEmpty() ? List.of() : ANY_CLUSTER_IP,
                         ports,
                         Math.min(service.affinitySeconds(), MAX_AFFINITY_SECONDS),
-                        ServiceSpec.Distribution.EVEN,
+                        ServiceSpec.TrafficDistribution.EVEN,
                         pods,
                         new ServiceSpec.Options(
                                 new TreeMap<>(),

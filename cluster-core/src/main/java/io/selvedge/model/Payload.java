@@ -24,19 +24,19 @@ public sealed interface Payload
                 Payload.TrustBundle,
                 Payload.Roster,
                 ServiceSpec,
-                LocalPods,
+                LocalServicePods,
                 PeerLatencies,
                 ActiveConnectors,
                 NatMapping,
-                ClusterMembership,
-                ClusterAdmission,
-                ClusterProfile,
+                ClusterSetMembership,
+                ClusterSetAdmission,
+                MemberClusterProfile,
                 ExportedService,
-                ClusterRoutes,
+                RemoteClusterRoutes,
                 ExportedEdge,
                 RemoteEdgeTunnels,
-                PolicyIndex,
-                PolicyBucket,
+                PolicySnapshotIndex,
+                PolicySnapshotBucket,
                 NodePods,
                 PodAddresses {
     RecordType type();
@@ -273,11 +273,11 @@ public sealed interface Payload
      *
      * @param holder the node that was removed together with the key; null if no node was removed
      */
-    record Revocation(RecordPublicKey revoked, String reason, @Nullable Holder holder)
+    record Revocation(RecordPublicKey revoked, String reason, @Nullable KeyOwner holder)
             implements Payload {
 
         /** The node that owned a revoked key, and its fabric address, which is never reused. */
-        public record Holder(Subject node, String name, IpAddress fabricAddress) {}
+        public record KeyOwner(Subject node, String name, IpAddress fabricAddress) {}
 
         public Revocation(RecordPublicKey revoked, String reason) {
             this(revoked, reason, null);
@@ -288,7 +288,7 @@ public sealed interface Payload
          * Removing a node deletes its grant, so an authority that has lost its state can recover
          * these values only from the revocation.
          */
-        public static Revocation ofNode(RecordPublicKey key, Holder holder) {
+        public static Revocation ofNode(RecordPublicKey key, KeyOwner holder) {
             return new Revocation(key, "node %s was removed".formatted(holder.name()), holder);
         }
 

@@ -64,7 +64,7 @@ public final class RemoteCidrLimits {
         var local = new TreeSet<>(settings.clusterCidrs());
         local.addAll(settings.serviceCidrs());
         local.add(settings.fabricCidr());
-        local.add(ClusterAdmission.CONTROL_RANGE);
+        local.add(ClusterSetAdmission.CONTROL_RANGE);
         local.addAll(SPECIAL_RANGES);
         local.addAll(nodeCidrs);
         var addresses = new TreeSet<>(settings.cloud().hosts().keySet());

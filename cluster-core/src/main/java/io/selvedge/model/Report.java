@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface Report {
     /** The priority of a report. Telemetry is dropped first when space runs out. */
-    enum Weight {
+    enum Priority {
         DECISION,
         TELEMETRY
     }
 
-    default Weight weight() {
-        return Weight.DECISION;
+    default Priority weight() {
+        return Priority.DECISION;
     }
 
     /** Returns the reason for the report, or null if its type has none. */
@@ -55,11 +55,11 @@ public sealed interface Report {
     }
 
     /** Reports a state change of a tunnel, as observed by one of its two nodes. */
-    record Tunnel(Subject peer, Stage stage, PathKind pathKind, ReportCause cause)
+    record Tunnel(Subject peer, TunnelStage stage, PathKind pathKind, ReportCause cause)
             implements Report {
         @Override
-        public Weight weight() {
-            return stage == Stage.REKEYED ? Weight.TELEMETRY : Weight.DECISION;
+        public Priority weight() {
+            return stage == TunnelStage.REKEYED ? Priority.TELEMETRY : Priority.DECISION;
         }
     }
 
@@ -105,7 +105,7 @@ public sealed interface Report {
     record Health(@Nullable Subject peer, HealthChange change) implements Report {}
 
     /** The lifecycle events of a tunnel. */
-    enum Stage {
+    enum TunnelStage {
         PLANNED,
         /** The direct tunnel to the peer is healthy, so traffic needs no relay. */
         ESTABLISHED,
@@ -146,8 +146,8 @@ public sealed interface Report {
         }
 
         @Override
-        public Weight weight() {
-            return Weight.TELEMETRY;
+        public Priority weight() {
+            return Priority.TELEMETRY;
         }
     }
 

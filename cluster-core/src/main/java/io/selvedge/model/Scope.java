@@ -83,7 +83,7 @@ public sealed interface Scope extends Comparable<Scope> {
     }
 
     /** The scope for the profile of one cluster of a cluster set. */
-    record OfCluster(String name) implements Scope {
+    record OfMemberCluster(String name) implements Scope {
         @Override
         public String toString() {
             return "cluster:" + name;
@@ -109,7 +109,9 @@ public sealed interface Scope extends Comparable<Scope> {
 
     /** Returns whether the records of this scope are replicated between clusters. */
     default boolean spansClusters() {
-        return this instanceof ClusterSet || this instanceof OfCluster || this instanceof OfExports;
+        return this instanceof ClusterSet
+                || this instanceof OfMemberCluster
+                || this instanceof OfExports;
     }
 
     static Scope parse(String text) {
@@ -122,7 +124,7 @@ public sealed interface Scope extends Comparable<Scope> {
             case "community" -> new OfCommunity(rest);
             case "service" -> new OfService(rest);
             case "clusterset" -> new ClusterSet();
-            case "cluster" -> new OfCluster(rest);
+            case "cluster" -> new OfMemberCluster(rest);
             case "exports" -> new OfExports(rest);
             case "node" -> new OfNode(Subject.parse(rest));
             default -> throw new IllegalArgumentException("'" + text + "' is not a valid scope");

@@ -78,11 +78,11 @@ public final class ServiceRecordSplitter {
                 otherPorts.add(port);
             }
         }
-        var firstPods = new ArrayList<PlacedPod>();
-        var otherPods = new TreeMap<Integer, List<PlacedPod>>();
+        var firstPods = new ArrayList<PodWithHash>();
+        var otherPods = new TreeMap<Integer, List<PodWithHash>>();
         for (var node : whole.podsByNode().entrySet()) {
             for (var pod : node.getValue()) {
-                var placed = new PlacedPod(node.getKey(), pod);
+                var placed = new PodWithHash(node.getKey(), pod);
                 remaining -= placed.size();
                 if (firstPods.size() < FIRST_PART_PODS && remaining >= 0) {
                     firstPods.add(placed);
@@ -104,24 +104,24 @@ public final class ServiceRecordSplitter {
                 ServiceSpec.tombstone(spec.namespace(), spec.name())
                         .withFrontend(spec.clusterIps(), new TreeSet<>());
         int capacity = MAX_PART_BYTES - settingsSize(bare);
-        new Halver<Port>(
+        new HashSplitter<Port>(
                         capacity,
                         ServiceRecordSplitter::size,
                         Port::port,
                         (name, ports) -> parts.put(name, part(bare, ports, List.of())))
                 .place(id + "#ports", otherPorts, 0);
         var pods =
-                new Halver<PlacedPod>(
+                new HashSplitter<PodWithHash>(
                         capacity,
-                        PlacedPod::size,
-                        PlacedPod::hash,
+                        PodWithHash::size,
+                        PodWithHash::hash,
                         (name, some) -> parts.put(name, part(bare, List.of(), some)));
         otherPods.forEach((number, some) -> pods.place(id + "#" + number, some, 0));
         return parts;
     }
 
     private static ServiceIntent part(
-            ServiceSpec spec, Collection<Port> ports, List<PlacedPod> pods) {
+            ServiceSpec spec, Collection<Port> ports, List<PodWithHash> pods) {
         var byNode = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
         pods.forEach(
                 each -> byNode.computeIfAbsent(each.node(), _ -> new TreeSet<>()).add(each.pod()));
@@ -130,7 +130,7 @@ public final class ServiceRecordSplitter {
     }
 
     /** Halves a list by the bits of each item's hash until every half fits into a part. */
-    private record Halver<T>(
+    private record HashSplitter<T>(
             int capacity,
             ToIntFunction<T> size,
             ToIntFunction<T> hash,
@@ -148,7 +148,7 @@ public final class ServiceRecordSplitter {
         }
     }
 
-    private record PlacedPod(String node, ServiceSpec.Pod pod) {
+    private record PodWithHash(String node, ServiceSpec.Pod pod) {
         int hash() {
             return Objects.hash(node, pod.name(), String.valueOf(pod.address()));
         }

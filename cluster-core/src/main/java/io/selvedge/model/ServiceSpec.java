@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A Kubernetes Service and its endpoints, as last read from the Kubernetes API. Each node reports
- * in {@link LocalPods} whether its pods still exist and at which addresses. A service with many
- * endpoints is published in parts that differ only in their endpoints.
+ * in {@link LocalServicePods} whether its pods still exist and at which addresses. A service with
+ * many endpoints is published in parts that differ only in their endpoints.
  *
  * @param clusterIps at most one address per IP family; empty for a headless service
  * @param affinitySeconds the session affinity timeout; 0 disables session affinity
@@ -27,7 +27,7 @@ public record ServiceSpec(
         List<IpAddress> clusterIps,
         SortedSet<Port> ports,
         int affinitySeconds,
-        Distribution distribution,
+        TrafficDistribution distribution,
         SortedSet<Pod> pods,
         Options options)
         implements Payload {
@@ -53,7 +53,7 @@ public record ServiceSpec(
                 List.of(),
                 new TreeSet<>(),
                 0,
-                Distribution.EVEN,
+                TrafficDistribution.EVEN,
                 new TreeSet<>(),
                 Options.DEFAULT);
     }
@@ -100,7 +100,7 @@ public record ServiceSpec(
     }
 
     /** The policy for distributing connections over the pods of a service. */
-    public enum Distribution {
+    public enum TrafficDistribution {
         /** Prefers the pods closest to the client, according to {@link Options#topologyLevels}. */
         NEAREST,
         /** Distributes connections evenly, or according to the pods' topology hints (KEP-3015). */
@@ -209,7 +209,7 @@ public record ServiceSpec(
     }
 
     /** The readiness of a pod to accept connections (KEP-1672). */
-    public enum Condition {
+    public enum EndpointCondition {
         READY,
         /** The pod is terminating and receives connections only if no other pod is ready. */
         DRAINING,
@@ -273,7 +273,7 @@ public record ServiceSpec(
         }
     }
 
-    /** A fact about an endpoint that its {@link Condition} does not express. */
+    /** A fact about an endpoint that its {@link EndpointCondition} does not express. */
     public enum EndpointFlag {
         /** The pod is not ready and is being deleted. */
         TERMINATING,
@@ -295,7 +295,7 @@ public record ServiceSpec(
      *     service's other pods
      */
     public record PodAttributes(
-            Condition condition,
+            EndpointCondition condition,
             String zone,
             String hostname,
             List<String> forNodes,
@@ -307,7 +307,7 @@ public record ServiceSpec(
 
         public static final PodAttributes DEFAULT =
                 new PodAttributes(
-                        Condition.READY,
+                        EndpointCondition.READY,
                         "",
                         "",
                         List.of(),
@@ -334,7 +334,7 @@ public record ServiceSpec(
 
         /** Returns whether the pod is being deleted, whether or not it still serves. */
         public boolean terminating() {
-            return condition == Condition.DRAINING || has(EndpointFlag.TERMINATING);
+            return condition == EndpointCondition.DRAINING || has(EndpointFlag.TERMINATING);
         }
 
         /** Returns whether the pod is listed as not ready only because of its Node's outage. */
@@ -348,7 +348,7 @@ public record ServiceSpec(
             return new PodAttributes(condition, zone, hostname, forNodes, forZones, targets, all);
         }
 
-        public PodAttributes withCondition(Condition other) {
+        public PodAttributes withCondition(EndpointCondition other) {
             return new PodAttributes(other, zone, hostname, forNodes, forZones, targets, flags);
         }
 

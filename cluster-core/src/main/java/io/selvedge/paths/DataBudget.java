@@ -18,18 +18,18 @@ public record DataBudget(long bytes, int resetDay) {
      * @param counterId an identifier that changes when the counter restarts, after a reboot or when
      *     the interface is recreated
      */
-    public record Reading(String counterId, long bytes) {}
+    public record CounterReading(String counterId, long bytes) {}
 
     /**
      * The number of bytes used from the start of a billing period up to the last counter reading.
      */
-    public record Usage(LocalDate since, long bytes, Reading last) {}
+    public record Usage(LocalDate since, long bytes, CounterReading last) {}
 
     /**
      * Returns the initial usage for an interface that is read for the first time. Earlier traffic
      * is unknown and is not counted.
      */
-    public Usage first(Reading now, LocalDate today) {
+    public Usage first(CounterReading now, LocalDate today) {
         return new Usage(periodStart(today), 0, now);
     }
 
@@ -37,7 +37,7 @@ public record DataBudget(long bytes, int resetDay) {
      * Adds a new counter reading to the usage, and starts a new billing period if the reset day has
      * passed.
      */
-    public Usage after(Usage before, Reading now, LocalDate today) {
+    public Usage after(Usage before, CounterReading now, LocalDate today) {
         boolean sameCounter =
                 now.counterId().equals(before.last().counterId())
                         && now.bytes() >= before.last().bytes();

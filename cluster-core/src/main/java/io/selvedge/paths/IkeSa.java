@@ -35,8 +35,8 @@ public record IkeSa(
         IpAddress remoteAddress,
         int remotePort,
         Duration age,
-        List<Child> children,
-        List<Child> transit) {
+        List<ChildSa> children,
+        List<ChildSa> transit) {
     public IkeSa {
         children = List.copyOf(children);
         transit = List.copyOf(transit);
@@ -56,7 +56,7 @@ public record IkeSa(
             IpAddress remoteAddress,
             int remotePort,
             Duration age,
-            List<Child> children) {
+            List<ChildSa> children) {
         this(
                 id,
                 connection,
@@ -77,7 +77,7 @@ public record IkeSa(
      *
      * @param own this node's fabric address
      */
-    public List<Child> wide(@Nullable IpAddress own) {
+    public List<ChildSa> wide(@Nullable IpAddress own) {
         return !transit.isEmpty()
                 ? transit
                 : children.stream().filter(child -> own != null && child.isWide(own)).toList();
@@ -88,7 +88,7 @@ public record IkeSa(
      * provided that the SA also has other CHILD_SAs.
      */
     IkeSa withTransitSplit(@Nullable IpAddress own) {
-        var wide = children.size() < 2 || !transit.isEmpty() ? List.<Child>of() : wide(own);
+        var wide = children.size() < 2 || !transit.isEmpty() ? List.<ChildSa>of() : wide(own);
         if (wide.isEmpty() || wide.size() == children.size()) {
             return this;
         }
@@ -109,7 +109,7 @@ public record IkeSa(
 
     /** Returns the number of packets sent through the CHILD_SAs in {@code children}. */
     public long packetsOut() {
-        return children.stream().mapToLong(Child::packetsOut).sum();
+        return children.stream().mapToLong(ChildSa::packetsOut).sum();
     }
 
     /**
@@ -118,7 +118,7 @@ public record IkeSa(
      * belong to an older IKE SA.
      */
     public long newestChildId() {
-        return children.stream().mapToLong(Child::id).max().orElse(0);
+        return children.stream().mapToLong(ChildSa::id).max().orElse(0);
     }
 
     IkeSa withConnection(String other) {
@@ -204,7 +204,7 @@ public record IkeSa(
      * @param remote the remote traffic selectors
      * @param spiIn the inbound SPI, in hexadecimal
      */
-    public record Child(
+    public record ChildSa(
             long id,
             SortedSet<Cidr> local,
             SortedSet<Cidr> remote,
@@ -212,13 +212,13 @@ public record IkeSa(
             String spiOut,
             long packetsIn,
             long packetsOut) {
-        public Child {
+        public ChildSa {
             local = Collections.unmodifiableSortedSet(new TreeSet<>(local));
             remote = Collections.unmodifiableSortedSet(new TreeSet<>(remote));
         }
 
-        private Child withId(long other) {
-            return new Child(other, local, remote, spiIn, spiOut, packetsIn, packetsOut);
+        private ChildSa withId(long other) {
+            return new ChildSa(other, local, remote, spiIn, spiOut, packetsIn, packetsOut);
         }
 
         private boolean isWide(IpAddress own) {

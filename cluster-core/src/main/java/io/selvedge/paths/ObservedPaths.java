@@ -3,13 +3,13 @@
 package io.selvedge.paths;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.ClusterPathPlan;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.PeerPlan.IkeDaemon;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.RemoteClusterPathPlan;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -52,7 +52,7 @@ public final class ObservedPaths {
     private static Map<String, List<IkeSa>> byPeer(List<IkeSa> sas) {
         var byPeer = new HashMap<String, List<IkeSa>>();
         for (var sa : sas) {
-            var peer = IkeSas.peerOf(sa.connection());
+            var peer = IkeSaQueries.peerOf(sa.connection());
             if (peer != null) {
                 byPeer.computeIfAbsent(peer, _ -> new ArrayList<>(1)).add(sa);
             }
@@ -76,12 +76,12 @@ public final class ObservedPaths {
      */
     public ObservedPaths matchedTo(Plan plan) {
         return new ObservedPaths(
-                matchNames(Daemon.RELAY, relay, plan),
-                matchNames(Daemon.DIRECT, direct, plan),
+                matchNames(IkeDaemon.RELAY, relay, plan),
+                matchNames(IkeDaemon.DIRECT, direct, plan),
                 routes);
     }
 
-    private static List<IkeSa> matchNames(Daemon daemon, List<IkeSa> sas, Plan plan) {
+    private static List<IkeSa> matchNames(IkeDaemon daemon, List<IkeSa> sas, Plan plan) {
         var planned = new HashMap<String, Connection>();
         for (var peer : plan.peers().values()) {
             if (peer.daemon() == daemon && peer.connection() != null) {
@@ -91,10 +91,10 @@ public final class ObservedPaths {
         return sas.stream()
                 .map(sa -> sa.withTransitSplit(plan.ownAddress()))
                 .map(sa -> {
-                    var connection = planned.get(IkeSas.peerOf(sa.connection()));
+                    var connection = planned.get(IkeSaQueries.peerOf(sa.connection()));
                     return connection != null
                                     && !connection.name().equals(sa.connection())
-                                    && IkeSas.isAsPlanned(sa, connection)
+                                    && IkeSaQueries.isAsPlanned(sa, connection)
                             ? sa.withConnection(connection.name())
                             : sa;
                 })
@@ -102,7 +102,7 @@ public final class ObservedPaths {
     }
 
     /** Returns the IKE SAs of one daemon. */
-    public List<IkeSa> of(Daemon daemon) {
+    public List<IkeSa> of(IkeDaemon daemon) {
         return switch (daemon) {
             case RELAY -> relay;
             case DIRECT -> direct;
@@ -111,18 +111,18 @@ public final class ObservedPaths {
 
     /** Returns the IKE SAs with one peer, from the current plan or an earlier plan. */
     public List<IkeSa> with(PeerPlan peer) {
-        var byPeer = peer.daemon() == Daemon.RELAY ? relayByPeer : directByPeer;
+        var byPeer = peer.daemon() == IkeDaemon.RELAY ? relayByPeer : directByPeer;
         return Collections.unmodifiableList(byPeer.getOrDefault(peer.name(), List.of()));
     }
 
     /** Returns the IKE SAs with a connector of a remote cluster. */
-    public List<IkeSa> withRemoteConnector(ClusterPathPlan.Tunnel tunnel) {
+    public List<IkeSa> withRemoteConnector(RemoteClusterPathPlan.Tunnel tunnel) {
         return Collections.unmodifiableList(relayByPeer.getOrDefault(tunnel.id(), List.of()));
     }
 
     /** Returns the CHILD_SAs of the relay daemon, grouped by the peer's fabric address. */
-    public Map<IpAddress, List<IkeSa.Child>> relayChildren(Plan plan) {
-        var children = new HashMap<IpAddress, List<IkeSa.Child>>();
+    public Map<IpAddress, List<IkeSa.ChildSa>> relayChildren(Plan plan) {
+        var children = new HashMap<IpAddress, List<IkeSa.ChildSa>>();
         for (var peer : plan.peers().values()) {
             for (var sa : relayByPeer.getOrDefault(peer.name(), List.of())) {
                 var all = children.computeIfAbsent(peer.address(), _ -> new ArrayList<>());

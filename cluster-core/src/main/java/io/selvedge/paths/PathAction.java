@@ -3,13 +3,13 @@
 package io.selvedge.paths;
 
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.PeerPlan.IkeDaemon;
 import java.util.Objects;
 
 /** An operation on an IKE daemon that {@code PathSelector} requests, together with its cause. */
 public sealed interface PathAction {
     /** Returns the IKE daemon that must perform the action. */
-    Daemon daemon();
+    IkeDaemon daemon();
 
     /** Returns the name of the IKE connection that the action applies to. */
     String connectionName();
@@ -18,11 +18,11 @@ public sealed interface PathAction {
 
     /** Returns the name of the peer whose tunnel the action applies to. */
     default String peer() {
-        return Objects.requireNonNullElse(IkeSas.peerOf(connectionName()), connectionName());
+        return Objects.requireNonNullElse(IkeSaQueries.peerOf(connectionName()), connectionName());
     }
 
     /** Initiates an IKE SA for the connection. */
-    record Initiate(Daemon daemon, Connection connection, String cause) implements PathAction {
+    record Initiate(IkeDaemon daemon, Connection connection, String cause) implements PathAction {
         @Override
         public String connectionName() {
             return connection.name();
@@ -30,7 +30,8 @@ public sealed interface PathAction {
     }
 
     /** Adds a CHILD_SA for relayed (transit) traffic to the connection's established IKE SA. */
-    record Widen(Daemon daemon, Connection connection, String cause) implements PathAction {
+    record AddTransitSa(IkeDaemon daemon, Connection connection, String cause)
+            implements PathAction {
         @Override
         public String connectionName() {
             return connection.name();
@@ -41,10 +42,10 @@ public sealed interface PathAction {
      * Rekeys a CHILD_SA so that it becomes the newest. Among CHILD_SAs with equal traffic
      * selectors, the newest is used for outgoing packets.
      */
-    record Prefer(Daemon daemon, long childId, String connectionName, String cause)
+    record Rekey(IkeDaemon daemon, long childId, String connectionName, String cause)
             implements PathAction {}
 
     /** Deletes an IKE SA immediately, without waiting for the peer's response. */
-    record Terminate(Daemon daemon, long saId, String connectionName, String cause)
+    record Terminate(IkeDaemon daemon, long saId, String connectionName, String cause)
             implements PathAction {}
 }

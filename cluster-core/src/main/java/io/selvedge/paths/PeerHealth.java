@@ -27,17 +27,18 @@ public record PeerHealth(
      * @param own whether the problem is certainly on this host; false if an offline or misbehaving
      *     peer could produce the same evidence
      */
-    public record Fault(Step step, Problem problem, boolean own) {
+    public record Fault(FailureStage step, Problem problem, boolean own) {
         /** The fault reported for a missing tunnel until the diagnosis has found the cause. */
         public static final Fault DIAGNOSING =
-                new Fault(Step.TUNNEL, "no tunnel is established; diagnosing the cause", "");
+                new Fault(
+                        FailureStage.TUNNEL, "no tunnel is established; diagnosing the cause", "");
 
         /** Creates a fault that is attributed to this host if its step is on this host. */
-        public Fault(Step step, Problem problem) {
+        public Fault(FailureStage step, Problem problem) {
             this(step, problem, step.isOnThisHost());
         }
 
-        public Fault(Step step, String message, String fix) {
+        public Fault(FailureStage step, String message, String fix) {
             this(step, Problem.error(message, fix));
         }
 
@@ -51,7 +52,7 @@ public record PeerHealth(
      * The stages at which packets to a peer can be stopped, in the order in which a packet passes
      * them.
      */
-    public enum Step {
+    public enum FailureStage {
         /** A component of this node has failed. */
         NODE,
 

@@ -3,8 +3,8 @@
 package io.selvedge.paths;
 
 import io.selvedge.model.Subject;
-import io.selvedge.plan.ClusterPathPlan;
 import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.RemoteClusterPathPlan;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -25,13 +25,13 @@ public record RemoteEdgePath(Subject edge, @Nullable IkeEndpoint endpoint, Strin
      * @param isDirect tests whether traffic to a peer uses its direct tunnel
      */
     public static List<RemoteEdgePath> of(
-            ClusterPathPlan plan, ObservedPaths observed, Predicate<PeerPlan> isDirect) {
+            RemoteClusterPathPlan plan, ObservedPaths observed, Predicate<PeerPlan> isDirect) {
         var paths = new TreeMap<Subject, RemoteEdgePath>();
         plan.relayedEdges()
                 .forEach((edge, reason) -> paths.put(edge, new RemoteEdgePath(edge, null, reason)));
         plan.edges()
                 .forEach((edge, peer) -> {
-                    var sas = PeerSas.with(peer, observed).current();
+                    var sas = PeerIkeSas.with(peer, observed).current();
                     var rule = peer.reason().rule();
                     var endpoint =
                             !sas.isEmpty() && isDirect.test(peer)

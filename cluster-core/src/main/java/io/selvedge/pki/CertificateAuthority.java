@@ -73,7 +73,8 @@ public record CertificateAuthority(PrivateKey privateKey, X509Certificate certif
      * Issues a non-expiring TLS server and client certificate for a node's name, fabric address and
      * key. Peers verify the address that they connect to against the certificate.
      */
-    public X509Certificate issue(Holder holder, IkeKey key, Instant now, SecureRandom random) {
+    public X509Certificate issue(
+            CertificateSubject holder, IkeKey key, Instant now, SecureRandom random) {
         return issue(holder, key, new Validity(now, Certificates.NO_EXPIRY), random);
     }
 
@@ -82,7 +83,7 @@ public record CertificateAuthority(PrivateKey privateKey, X509Certificate certif
 
     /** Issues a TLS server and client certificate for a node that expires at the given time. */
     public X509Certificate issue(
-            Holder holder, IkeKey key, Validity validity, SecureRandom random) {
+            CertificateSubject holder, IkeKey key, Validity validity, SecureRandom random) {
         var publicKey = IkeKeys.publicKey(key);
         var issuer = X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
         var subjectName = name(holder.name(), holder.cluster());
@@ -149,7 +150,7 @@ public record CertificateAuthority(PrivateKey privateKey, X509Certificate certif
     }
 
     /** The node identity that a certificate is issued to. */
-    public record Holder(String cluster, String name, IpAddress fabricAddress) {}
+    public record CertificateSubject(String cluster, String name, IpAddress fabricAddress) {}
 
     @Override
     public String toString() {

@@ -7,7 +7,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.Trusted;
+import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
 final class AllowRulePlanner {
     private final Subject self;
     private final View view;
-    private final Mode mode;
-    private final Map<Subject, @Nullable Party> parties = new HashMap<>();
-    private final Map<String, List<Party>> members = new HashMap<>();
+    private final LocalNodeProperties mode;
+    private final Map<Subject, @Nullable NodeWithCommunities> parties = new HashMap<>();
+    private final Map<String, List<NodeWithCommunities>> members = new HashMap<>();
     private final Map<String, PlanReason> ownReasons = new HashMap<>();
     private final Map<String, PlanReason> relayedReasons = new HashMap<>();
 
@@ -38,24 +38,24 @@ final class AllowRulePlanner {
      * @param otherCni whether the local pods use another CNI plugin, in which case the cloud rule
      *     adds no pairs
      */
-    record Mode(boolean connector, boolean relayEdge, boolean otherCni) {
+    record LocalNodeProperties(boolean connector, boolean relayEdge, boolean otherCni) {
         boolean relays() {
             return connector || relayEdge;
         }
     }
 
-    AllowRulePlanner(Subject self, View view, Mode mode) {
+    AllowRulePlanner(Subject self, View view, LocalNodeProperties mode) {
         this.self = self;
         this.view = view;
         this.mode = mode;
     }
 
     /** A node with a grant, and the Communities of which it is a member, in alphabetical order. */
-    record Party(
+    record NodeWithCommunities(
             Subject node,
             boolean isSelf,
-            Trusted<NodeGrant> grant,
-            List<Prefix> pods,
+            TrustedPayload<NodeGrant> grant,
+            List<CidrWithText> pods,
             List<String> communities) {
         boolean isCloud() {
             return !grant.payload().isEdge();
@@ -63,7 +63,7 @@ final class AllowRulePlanner {
     }
 
     /** A CIDR with its text form, cached because many filter keys contain it. */
-    private record Prefix(Cidr cidr, String text) {}
+    private record CidrWithText(Cidr cidr, String text) {}
 
     /** Returns whether a node has the same pairs in both views, provided that its partners do. */
     static boolean hasSamePairs(Subject node, View before, View after) {
@@ -83,7 +83,7 @@ final class AllowRulePlanner {
     }
 
     /** Returns the node's grant and memberships, or null if the node has no grant. */
-    @Nullable Party party(Subject node) {
+    @Nullable NodeWithCommunities party(Subject node) {
         return parties.computeIfAbsent(
                 node,
                 _ -> {
@@ -91,17 +91,17 @@ final class AllowRulePlanner {
                     if (grant == null) {
                         return null;
                     }
-                    var pods = new ArrayList<Prefix>(2);
+                    var pods = new ArrayList<CidrWithText>(2);
                     for (var cidr : grant.payload().podCidrs()) {
-                        pods.add(new Prefix(cidr, cidr.toString()));
+                        pods.add(new CidrWithText(cidr, cidr.toString()));
                     }
-                    return new Party(
+                    return new NodeWithCommunities(
                             node, node.equals(self), grant, pods, communities(node, grant, view));
                 });
     }
 
     /** Returns a superset of the nodes with which the cloud rule pairs a node. */
-    List<Party> cloudPartners(Party party) {
+    List<NodeWithCommunities> cloudPartners(NodeWithCommunities party) {
         if (mode.otherCni()) {
             return List.of();
         }
@@ -112,7 +112,7 @@ final class AllowRulePlanner {
     }
 
     /** Returns a superset of the nodes with which one of its Communities pairs a node. */
-    List<Party> communityPartners(Party party, String community) {
+    List<NodeWithCommunities> communityPartners(NodeWithCommunities party, String community) {
         if (!isRelevant(community)) {
             return List.of();
         }
@@ -122,7 +122,10 @@ final class AllowRulePlanner {
     }
 
     /** Adds the pairs from one node to another, if a rule allows them. */
-    void allow(Party from, Party to, Map<String, PlannedResource<FilterResource>> filter) {
+    void allow(
+            NodeWithCommunities from,
+            NodeWithCommunities to,
+            Map<String, PlannedResource<FilterResource>> filter) {
         var reason = reason(from, to);
         if (reason == null) {
             return;
@@ -139,7 +142,7 @@ final class AllowRulePlanner {
         }
     }
 
-    private @Nullable PlanReason reason(Party a, Party b) {
+    private @Nullable PlanReason reason(NodeWithCommunities a, NodeWithCommunities b) {
         if (a.node().equals(b.node()) || a.grant().payload().isIsolatedFrom(b.grant().payload())) {
             return null;
         }
@@ -174,8 +177,8 @@ final class AllowRulePlanner {
         return mode.connector() || (own != null && own.communities().contains(community));
     }
 
-    private List<Party> parties(Collection<Subject> nodes) {
-        var found = new ArrayList<Party>(nodes.size());
+    private List<NodeWithCommunities> parties(Collection<Subject> nodes) {
+        var found = new ArrayList<NodeWithCommunities>(nodes.size());
         for (var node : nodes) {
             var party = party(node);
             if (party != null) {
@@ -185,7 +188,8 @@ final class AllowRulePlanner {
         return found;
     }
 
-    private static List<String> communities(Subject node, Trusted<NodeGrant> grant, View view) {
+    private static List<String> communities(
+            Subject node, TrustedPayload<NodeGrant> grant, View view) {
         var names = new ArrayList<>(grant.payload().communities());
         names.removeIf(name -> !view.isMember(node, name));
         return names;

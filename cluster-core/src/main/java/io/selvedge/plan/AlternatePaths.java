@@ -29,7 +29,7 @@ public record AlternatePaths(
         @Nullable HolePunchMappings punch,
         int tcpPort,
         @Nullable Connection overUdp,
-        @Nullable WorkerAssignment assigned,
+        @Nullable IkeWorkerAssignment assigned,
         boolean relays,
         List<Route> edgeRelayRoutes,
         List<IpAddress> barred) {
@@ -62,7 +62,7 @@ public record AlternatePaths(
      * The IKE worker assigned to a tunnel, and the UDP port of the main IKE daemon, which is used
      * while the worker is unreachable.
      */
-    public record WorkerAssignment(IkeWorkerDaemon worker, int mainPort) {}
+    public record IkeWorkerAssignment(IkeWorkerDaemon worker, int mainPort) {}
 
     /** The external NAT mappings of the two ends of a hole-punched tunnel. */
     public record HolePunchMappings(NatMapping local, NatMapping remote) {}

@@ -11,7 +11,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpResource.Rule;
-import io.selvedge.replication.trust.View.Trusted;
+import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
@@ -31,8 +31,8 @@ record BaseNodePlan(
         PersistentSortedMap<String, PlannedResource<Conflist>> cni) {
 
     static BaseNodePlan of(
-            Trusted<FabricSettings> settings,
-            @Nullable Trusted<NodeGrant> own,
+            TrustedPayload<FabricSettings> settings,
+            @Nullable TrustedPayload<NodeGrant> own,
             SortedSet<IpAddress> rateLimitExempt,
             HostNetworkSettings hostConfig) {
         var ip = new ArrayList<PlannedResource<IpResource>>();
@@ -105,7 +105,7 @@ record BaseNodePlan(
      * grant.
      */
     private static void addFailClosedRules(
-            Trusted<FabricSettings> settings,
+            TrustedPayload<FabricSettings> settings,
             HostNetworkSettings config,
             boolean connector,
             SortedSet<Cidr> protectedCidrs,
@@ -154,7 +154,7 @@ record BaseNodePlan(
         }
     }
 
-    private static PlanReason failClosedReason(Trusted<FabricSettings> settings) {
+    private static PlanReason failClosedReason(TrustedPayload<FabricSettings> settings) {
         return new PlanReason(
                 "fail closed: no traffic outside a tunnel", List.of(settings.record()));
     }
@@ -165,8 +165,8 @@ record BaseNodePlan(
      * assigns the address only with the first pod, and Calico only while Felix's device exists.
      */
     private static void addForOtherCni(
-            Trusted<FabricSettings> settings,
-            @Nullable Trusted<NodeGrant> own,
+            TrustedPayload<FabricSettings> settings,
+            @Nullable TrustedPayload<NodeGrant> own,
             HostNetworkSettings config,
             List<PlannedResource<IpResource>> ip) {
         for (var cluster : settings.payload().clusterCidrs()) {
@@ -206,7 +206,7 @@ record BaseNodePlan(
      * Selvedge is the CNI plugin and therefore handles all of this traffic.
      */
     private static void addPodAndServiceGuards(
-            Trusted<FabricSettings> settings,
+            TrustedPayload<FabricSettings> settings,
             HostNetworkSettings config,
             List<PlannedResource<IpResource>> ip,
             List<PlannedResource<FilterResource>> filter) {
@@ -230,12 +230,12 @@ record BaseNodePlan(
         }
     }
 
-    private static PlanReason grantReason(Trusted<NodeGrant> own) {
+    private static PlanReason grantReason(TrustedPayload<NodeGrant> own) {
         return new PlanReason("granted to this node", List.of(own.record()));
     }
 
     private static void addGrantedResources(
-            Trusted<NodeGrant> own,
+            TrustedPayload<NodeGrant> own,
             HostNetworkSettings config,
             List<PlannedResource<IpResource>> ip,
             List<PlannedResource<FilterResource>> filter) {
@@ -266,7 +266,7 @@ record BaseNodePlan(
             ip.add(
                     new PlannedResource<>(
                             Rule.toMain(pods, HostNetworkSettings.FIRST_PRIORITY), reason));
-            filter.add(new PlannedResource<>(new FilterResource.OwnPods(pods), reason));
+            filter.add(new PlannedResource<>(new FilterResource.LocalPodCidr(pods), reason));
             for (var other : podCidrs) {
                 if (other.isV6() == pods.isV6()) {
                     filter.add(
@@ -284,8 +284,8 @@ record BaseNodePlan(
      * it.
      */
     private static void addConnectorAddresses(
-            Trusted<FabricSettings> settings,
-            Trusted<NodeGrant> own,
+            TrustedPayload<FabricSettings> settings,
+            TrustedPayload<NodeGrant> own,
             HostNetworkSettings config,
             List<PlannedResource<IpResource>> ip) {
         var reason =
@@ -307,7 +307,7 @@ record BaseNodePlan(
      * daemon's routes, so only routes that Selvedge installs lead into tunnels.
      */
     private static void addLoopPrevention(
-            Trusted<FabricSettings> settings,
+            TrustedPayload<FabricSettings> settings,
             boolean otherCni,
             List<PlannedResource<IpResource>> ip) {
         var reason =
@@ -337,8 +337,8 @@ record BaseNodePlan(
     }
 
     private static void addPathRules(
-            Trusted<FabricSettings> settings,
-            Trusted<NodeGrant> own,
+            TrustedPayload<FabricSettings> settings,
+            TrustedPayload<NodeGrant> own,
             HostNetworkSettings config,
             List<PlannedResource<IpResource>> ip) {
         var reason =

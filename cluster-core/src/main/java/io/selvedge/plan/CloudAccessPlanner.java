@@ -12,7 +12,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.Trusted;
+import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -41,19 +41,22 @@ final class CloudAccessPlanner {
     private final HostNetworkSettings config;
     private final PlanReason reason;
     private final ViewDiff viewDiff = new ViewDiff();
-    private final EntriesByNode<String, PlannedResource<IpResource>> ip = new EntriesByNode<>();
-    private final EntriesByNode<String, PlannedResource<FilterResource>> filter;
-    private final EntriesByNode<IpAddress, IpAddress> edgeGateways = new EntriesByNode<>();
-    private final EntriesByNode<Cidr, List<IpAddress>> connectorsByPrefix = new EntriesByNode<>();
-    private final MergedCidrs openEdges = new MergedCidrs();
-    private final ResourceUnion<IpResource> allIp = new ResourceUnion<>();
-    private final ResourceUnion<FilterResource> allFilter = new ResourceUnion<>();
+    private final PerNodeEntryUnion<String, PlannedResource<IpResource>> ip =
+            new PerNodeEntryUnion<>();
+    private final PerNodeEntryUnion<String, PlannedResource<FilterResource>> filter;
+    private final PerNodeEntryUnion<IpAddress, IpAddress> edgeGateways = new PerNodeEntryUnion<>();
+    private final PerNodeEntryUnion<Cidr, List<IpAddress>> connectorsByPrefix =
+            new PerNodeEntryUnion<>();
+    private final IncrementalCidrMerger openEdges = new IncrementalCidrMerger();
+    private final IncrementalResourceUnion<IpResource> allIp = new IncrementalResourceUnion<>();
+    private final IncrementalResourceUnion<FilterResource> allFilter =
+            new IncrementalResourceUnion<>();
     private final SortedMap<IpAddress, IpAddress> localGateways;
     private final SortedMap<IpAddress, IpAddress> cloudGateways;
     private final Set<Subject> listedConnectors;
 
     CloudAccessPlanner(
-            Trusted<FabricSettings> settings, NodeGrant own, HostNetworkSettings config) {
+            TrustedPayload<FabricSettings> settings, NodeGrant own, HostNetworkSettings config) {
         this.own = own;
         this.cloud = settings.payload().cloud();
         this.config = config;
@@ -62,7 +65,7 @@ final class CloudAccessPlanner {
         this.cloudGateways = PersistentSortedMap.copyOf(cloud.hosts());
         this.localGateways = own.isEdge() ? hostsOf(own) : new TreeMap<>(cloud.hosts());
         localGateways.values().retainAll(own.podCidrs().stream().map(Cidr::gateway).toList());
-        this.filter = new EntriesByNode<>(fixedFilter());
+        this.filter = new PerNodeEntryUnion<>(fixedFilter());
     }
 
     /** Returns the plan with the additions for the view. */
@@ -92,13 +95,13 @@ final class CloudAccessPlanner {
                     }
                 }
             } else if (own.isConnector() && cloud.usesForeignCni(own)) {
-                put(fixed, new FilterResource.CloudPods(there), reason);
+                put(fixed, new FilterResource.CloudPodCidr(there), reason);
             }
         }
         return fixed;
     }
 
-    private CloudPlan planEdge(List<NodeGrant> connectors) {
+    private CloudAccessPlan planEdge(List<NodeGrant> connectors) {
         var remotePods = new TreeSet<>(config.supported(cloud.pods()));
         connectors.forEach(grant -> remotePods.addAll(config.supported(grant.podCidrs())));
         var hosts =
@@ -108,15 +111,15 @@ final class CloudAccessPlanner {
                         cloudGateways,
                         localGateways,
                         List.of(),
-                        HostNat.ApiRelay.NONE,
+                        HostNat.ApiServerRelay.NONE,
                         new TreeSet<>());
-        return new CloudPlan(List.of(), List.of(), new TreeMap<>(), new TreeMap<>(), hosts);
+        return new CloudAccessPlan(List.of(), List.of(), new TreeMap<>(), new TreeMap<>(), hosts);
     }
 
-    private CloudPlan planCloudNode(List<NodeGrant> connectors) {
+    private CloudAccessPlan planCloudNode(List<NodeGrant> connectors) {
         boolean otherCni = cloud.usesForeignCni(own);
         var gateways = otherCni ? cloud.probeAddresses(own) : List.<IpAddress>of();
-        return new CloudPlan(
+        return new CloudAccessPlan(
                 gateways,
                 otherCni ? probeAddresses(connectors.stream()) : List.of(),
                 connectorsByPrefix.union(),
@@ -167,18 +170,18 @@ final class CloudAccessPlanner {
         return edge == null ? Set.of() : Cidr.widest(config.supported(edge.podCidrs()));
     }
 
-    private HostNat.ApiRelay apiRelay() {
+    private HostNat.ApiServerRelay apiRelay() {
         var gateways =
                 cloud.apiServers().keySet().stream()
                         .flatMap(server -> Cidr.gatewayFor(server, own.podCidrs()).stream())
                         .distinct()
                         .toList();
         return own.isConnector()
-                ? new HostNat.ApiRelay(gateways, cloud.apiServers())
-                : HostNat.ApiRelay.NONE;
+                ? new HostNat.ApiServerRelay(gateways, cloud.apiServers())
+                : HostNat.ApiServerRelay.NONE;
     }
 
-    private void failClosed(Subject node, @Nullable Trusted<NodeGrant> edge) {
+    private void failClosed(Subject node, @Nullable TrustedPayload<NodeGrant> edge) {
         var routes = new HashMap<String, PlannedResource<IpResource>>();
         var rules = new HashMap<String, PlannedResource<FilterResource>>();
         if (edge != null && edge.payload().isEdge()) {
@@ -191,7 +194,7 @@ final class CloudAccessPlanner {
                 if (own.isConnector()) {
                     put(rules, new FilterResource.ClusterCidr(cidr), closed);
                     if (!edge.payload().access().denied()) {
-                        put(rules, new FilterResource.OpenEdge(cidr), reason);
+                        put(rules, new FilterResource.CloudReachableEdgeCidr(cidr), reason);
                     }
                 }
             }

@@ -3,14 +3,14 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource.FixedRules;
 import io.selvedge.replication.trust.ClusterSetView;
 import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.Trusted;
+import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -27,8 +27,8 @@ final class ClusterSetPlanner {
     private @Nullable Inputs inputs;
     private @Nullable ClusterSetResources resources;
     private @Nullable Plan result;
-    private ResourceUnion<IpResource> ip = new ResourceUnion<>();
-    private ResourceUnion<FilterResource> filter = new ResourceUnion<>();
+    private IncrementalResourceUnion<IpResource> ip = new IncrementalResourceUnion<>();
+    private IncrementalResourceUnion<FilterResource> filter = new IncrementalResourceUnion<>();
 
     /**
      * The parts of a view on which the resources depend, apart from the grants of the local nodes.
@@ -44,8 +44,8 @@ final class ClusterSetPlanner {
             SortedSet<Cidr> exposed,
             FabricSettings settings,
             @Nullable NodeGrant own,
-            SortedMap<Subject, Trusted<NodeGrant>> connectors,
-            SortedMap<Subject, ClusterRoutes> routes) {}
+            SortedMap<Subject, TrustedPayload<NodeGrant>> connectors,
+            SortedMap<Subject, RemoteClusterRoutes> routes) {}
 
     ClusterSetPlanner(HostNetworkSettings config) {
         this.config = config;
@@ -60,7 +60,7 @@ final class ClusterSetPlanner {
             reset();
             return plan;
         }
-        var routes = new TreeMap<Subject, ClusterRoutes>();
+        var routes = new TreeMap<Subject, RemoteClusterRoutes>();
         if (!plan.cloud().connectorAddresses().isEmpty()) {
             settings.payload()
                     .connectors()
@@ -96,8 +96,8 @@ final class ClusterSetPlanner {
             inputs = null;
             resources = null;
             result = null;
-            ip = new ResourceUnion<>();
-            filter = new ResourceUnion<>();
+            ip = new IncrementalResourceUnion<>();
+            filter = new IncrementalResourceUnion<>();
         }
     }
 

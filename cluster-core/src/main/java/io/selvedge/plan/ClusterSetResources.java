@@ -4,19 +4,19 @@ package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.Subject;
+import io.selvedge.plan.FilterResource.AllowedOverlaySender;
 import io.selvedge.plan.FilterResource.AllowedPair;
-import io.selvedge.plan.FilterResource.OverlaySender;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpResource.Rule;
 import io.selvedge.replication.trust.ClusterSetView;
-import io.selvedge.replication.trust.TrustedCluster;
-import io.selvedge.replication.trust.View.Trusted;
+import io.selvedge.replication.trust.TrustedMemberCluster;
+import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -55,9 +55,10 @@ final class ClusterSetResources {
     private final Map<String, PlannedResource<IpResource>> ip = new TreeMap<>();
 
     private final Map<String, PlannedResource<FilterResource>> filter = new TreeMap<>();
-    private final EntriesByNode<String, PlannedResource<IpResource>> allIp;
-    private final EntriesByNode<String, PlannedResource<FilterResource>> allFilter;
-    private PersistentSortedMap<Subject, Trusted<NodeGrant>> grants = PersistentSortedMap.empty();
+    private final PerNodeEntryUnion<String, PlannedResource<IpResource>> allIp;
+    private final PerNodeEntryUnion<String, PlannedResource<FilterResource>> allFilter;
+    private PersistentSortedMap<Subject, TrustedPayload<NodeGrant>> grants =
+            PersistentSortedMap.empty();
     private final SortedMap<Cidr, List<IpAddress>> connectorsByPrefix = new TreeMap<>();
 
     /** The IP families of the allowed pairs: true for IPv6, false for IPv4. */
@@ -81,14 +82,14 @@ final class ClusterSetResources {
             }
         }
         failClosed();
-        allIp = new EntriesByNode<>(ip);
-        allFilter = new EntriesByNode<>(filter);
+        allIp = new PerNodeEntryUnion<>(ip);
+        allFilter = new PerNodeEntryUnion<>(filter);
         ip.clear();
         filter.clear();
     }
 
     /** Replans the local nodes whose grants have changed. Only a connector plans any. */
-    void update(PersistentSortedMap<Subject, Trusted<NodeGrant>> newGrants) {
+    void update(PersistentSortedMap<Subject, TrustedPayload<NodeGrant>> newGrants) {
         var own = in.own();
         var home = set.own();
         if (own == null || home == null || !own.isConnector()) {
@@ -122,18 +123,18 @@ final class ClusterSetResources {
     }
 
     /** Returns the addresses that this node rewrites in the overlay, or null if there are none. */
-    @Nullable OverlayTranslation translation() {
+    @Nullable OverlayAddressTranslation translation() {
         var own = in.own();
         var home = set.own();
         return own != null && own.isConnector() && home != null && set.translation().translates()
-                ? new OverlayTranslation(set.translation(), home.published().podCidrs())
+                ? new OverlayAddressTranslation(set.translation(), home.published().podCidrs())
                 : null;
     }
 
     /** Returns the cloud plan with the routes and the NAT that another CNI plugin requires. */
-    CloudPlan addTo(CloudPlan cloud) {
+    CloudAccessPlan addTo(CloudAccessPlan cloud) {
         return otherCni
-                ? new CloudPlan(
+                ? new CloudAccessPlan(
                         cloud.gateways(),
                         cloud.connectorAddresses(),
                         cloud.connectorsByPrefix(),
@@ -148,9 +149,9 @@ final class ClusterSetResources {
         var blocked = new TreeSet<>(set.remoteCidrs());
         blocked.addAll(in.exposed());
         var remote = config.supported(blocked);
-        remote.forEach(cidr -> add(new FilterResource.RemoteCidr(cidr), reason));
+        remote.forEach(cidr -> add(new FilterResource.RemoteClusterCidr(cidr), reason));
         for (var cidr :
-                Stream.concat(remote.stream(), Stream.of(ClusterAdmission.CONTROL_RANGE))
+                Stream.concat(remote.stream(), Stream.of(ClusterSetAdmission.CONTROL_RANGE))
                         .toList()) {
             add(Route.unreachable(cidr), reason);
             // A cloud agent's packets leave through the other CNI plugin. The connector filters
@@ -166,7 +167,7 @@ final class ClusterSetResources {
     }
 
     /** Plans an edge, or a cloud node whose CNI plugin is Selvedge. */
-    private void planEndpoint(NodeGrant own, TrustedCluster home) {
+    private void planEndpoint(NodeGrant own, TrustedMemberCluster home) {
         for (var community : communitiesOf(own, home)) {
             allowPartners(
                     community, Cidr.intersection(own.podCidrs(), home.podCidrs(community)), home);
@@ -181,7 +182,7 @@ final class ClusterSetResources {
         }
     }
 
-    private void planCloudAgent(NodeGrant own, TrustedCluster home) {
+    private void planCloudAgent(NodeGrant own, TrustedMemberCluster home) {
         var communities = communitiesOf(own, home);
         for (var partner : set.partners()) {
             var prefixes = new TreeSet<Cidr>();
@@ -202,11 +203,12 @@ final class ClusterSetResources {
     /** Returns the addresses of the connectors that reach a cluster, those with a tunnel first. */
     private List<IpAddress> connectorsTo(String cluster) {
         var addresses = new ArrayList<IpAddress>();
-        for (var state : List.of(ClusterRoutes.State.DIRECT, ClusterRoutes.State.RELAYED)) {
+        for (var state :
+                List.of(RemoteClusterRoutes.State.DIRECT, RemoteClusterRoutes.State.RELAYED)) {
             for (var connector : ConnectorRanker.preferred(in.self(), in.routes().keySet())) {
                 var route =
                         in.routes()
-                                .getOrDefault(connector, ClusterRoutes.NONE)
+                                .getOrDefault(connector, RemoteClusterRoutes.NONE)
                                 .clusters()
                                 .get(cluster);
                 var grant = in.connectors().get(connector);
@@ -218,7 +220,7 @@ final class ClusterSetResources {
         return addresses;
     }
 
-    private void planConnector(NodeGrant own, TrustedCluster home) {
+    private void planConnector(NodeGrant own, TrustedMemberCluster home) {
         var reason =
                 new PlanReason("a connector links its cluster to other clusters", home.records());
         home.connectors().stream()
@@ -243,7 +245,8 @@ final class ClusterSetResources {
     }
 
     /** Lets another node of this cluster exchange overlay packets with this connector. */
-    private void addLocalNode(NodeGrant grant, String record, NodeGrant own, TrustedCluster home) {
+    private void addLocalNode(
+            NodeGrant grant, String record, NodeGrant own, TrustedMemberCluster home) {
         var reason =
                 new PlanReason("node %s uses the overlay".formatted(grant.name()), List.of(record));
         boolean hasPods =
@@ -265,7 +268,7 @@ final class ClusterSetResources {
      * Lets a cluster's connectors send for its pods, and the host's also for all partners. The
      * sources have the exposed form, because they are checked before the translation.
      */
-    private void allowRemoteConnectors(TrustedCluster remote) {
+    private void allowRemoteConnectors(TrustedMemberCluster remote) {
         var sources = new TreeSet<>(remote.published().podCidrs());
         // The filter accepts only the probes of a relayed path from control addresses.
         sources.add(remote.admission().controlCidr());
@@ -281,7 +284,7 @@ final class ClusterSetResources {
 
     /** Allows the pairs between members, whose traffic a connector of the host may relay. */
     private void allowRelaying() {
-        var members = new TreeMap<String, List<TrustedCluster>>();
+        var members = new TreeMap<String, List<TrustedMemberCluster>>();
         for (var cluster : set.clusters().values()) {
             if (!cluster.name().equals(set.self())) {
                 cluster.admission()
@@ -313,7 +316,7 @@ final class ClusterSetResources {
         });
     }
 
-    private void allowPartners(String community, SortedSet<Cidr> local, TrustedCluster home) {
+    private void allowPartners(String community, SortedSet<Cidr> local, TrustedMemberCluster home) {
         allow(
                 local,
                 podCidrs(community, set.partners()),
@@ -335,8 +338,8 @@ final class ClusterSetResources {
     private void allowSender(IpAddress sender, Collection<Cidr> sources, PlanReason reason) {
         for (var source : Cidr.merged(sources)) {
             if (families.contains(source.isV6())
-                    || source.overlaps(ClusterAdmission.CONTROL_RANGE)) {
-                add(new OverlaySender(sender, source), reason);
+                    || source.overlaps(ClusterSetAdmission.CONTROL_RANGE)) {
+                add(new AllowedOverlaySender(sender, source), reason);
             }
         }
     }
@@ -351,18 +354,18 @@ final class ClusterSetResources {
         }
     }
 
-    private static SortedSet<Cidr> podCidrs(String community, List<TrustedCluster> clusters) {
+    private static SortedSet<Cidr> podCidrs(String community, List<TrustedMemberCluster> clusters) {
         return Cidr.merged(
                 clusters.stream().flatMap(each -> each.podCidrs(community).stream()).toList());
     }
 
     /** Returns the shared Communities that include the pods of a node of this cluster. */
-    private static List<String> communitiesOf(NodeGrant node, TrustedCluster home) {
+    private static List<String> communitiesOf(NodeGrant node, TrustedMemberCluster home) {
         // The name of the cloud member never refers to an edge, even if an edge has that name.
-        if (node.isEdge() && node.name().equals(ClusterAdmission.CLOUD_MEMBER)) {
+        if (node.isEdge() && node.name().equals(ClusterSetAdmission.CLOUD_MEMBER)) {
             return List.of();
         }
-        var member = node.isEdge() ? node.name() : ClusterAdmission.CLOUD_MEMBER;
+        var member = node.isEdge() ? node.name() : ClusterSetAdmission.CLOUD_MEMBER;
         return home.admission().communities().entrySet().stream()
                 .filter(community -> community.getValue().contains(member))
                 .map(Map.Entry::getKey)

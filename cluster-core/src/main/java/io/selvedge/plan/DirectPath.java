@@ -6,7 +6,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.PeerPlan.PathType;
-import io.selvedge.replication.trust.View.Trusted;
+import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -29,19 +29,19 @@ record DirectPath(
      * @param port the UDP port at these addresses; 0 for the standard IKE ports
      * @param records the records from which the addresses are taken
      */
-    record End(
+    record PathEnd(
             Subject node,
             String name,
             List<IpAddress> addresses,
             int port,
             List<String> records,
-            @Nullable Trusted<NatMapping> mapping) {
-        static End of(TunnelEnd end) {
+            @Nullable TrustedPayload<NatMapping> mapping) {
+        static PathEnd of(TunnelEnd end) {
             var grant = end.payload();
             var seen = end.observation();
             boolean observed =
                     seen != null && grant.reachablePort() == 0 && !seen.payload().behindNat();
-            return new End(
+            return new PathEnd(
                     end.node(),
                     grant.name(),
                     grant.reachableAddresses(seen == null ? null : seen.payload()),
@@ -53,13 +53,13 @@ record DirectPath(
         }
 
         /** Returns the NAT mappings of this end and a remote end, both of which must be known. */
-        AlternatePaths.HolePunchMappings holePunchTo(End remote) {
+        AlternatePaths.HolePunchMappings holePunchTo(PathEnd remote) {
             return new AlternatePaths.HolePunchMappings(
                     Objects.requireNonNull(mapping).payload(),
                     Objects.requireNonNull(remote.mapping).payload());
         }
 
-        private DirectPath from(End initiator, String why) {
+        private DirectPath from(PathEnd initiator, String why) {
             var at = addresses.stream().map(IpAddress::toString).collect(Collectors.joining(", "));
             var rule =
                     "%s is reachable at %s%s; %s"
@@ -77,7 +77,7 @@ record DirectPath(
     static @Nullable DirectPath withHolePunching(TunnelEnd a, TunnelEnd b) {
         return a.payload().site().equals(b.payload().site())
                 ? null
-                : withHolePunching(End.of(a), End.of(b));
+                : withHolePunching(PathEnd.of(a), PathEnd.of(b));
     }
 
     /**
@@ -86,7 +86,7 @@ record DirectPath(
      * external port is less predictable initiates, because the initiator must know the responder's
      * port, whereas the responder's NAT may accept any source port.
      */
-    static @Nullable DirectPath withHolePunching(End a, End b) {
+    static @Nullable DirectPath withHolePunching(PathEnd a, PathEnd b) {
         var mappingA = a.mapping();
         var mappingB = b.mapping();
         if (mappingA == null
@@ -125,13 +125,13 @@ record DirectPath(
      */
     static @Nullable DirectPath between(TunnelEnd a, TunnelEnd b) {
         if (!a.payload().site().equals(b.payload().site())) {
-            return toPublicEnd(End.of(a), End.of(b));
+            return toPublicEnd(PathEnd.of(a), PathEnd.of(b));
         }
         return a.node().compareTo(b.node()) <= 0 ? onLan(a, b) : onLan(b, a);
     }
 
     /** Returns the path to an end with a public address, or null if both are behind NAT. */
-    static @Nullable DirectPath toPublicEnd(End a, End b) {
+    static @Nullable DirectPath toPublicEnd(PathEnd a, PathEnd b) {
         boolean ordered = a.node().compareTo(b.node()) <= 0;
         var low = ordered ? a : b;
         var high = ordered ? b : a;
@@ -146,7 +146,7 @@ record DirectPath(
      * Returns the text "NAME is behind NAT". It uses the node's name instead of "this node",
      * because both ends of a tunnel must produce the same text.
      */
-    private static String behindNat(End end) {
+    private static String behindNat(PathEnd end) {
         return end.name() + " is behind NAT";
     }
 

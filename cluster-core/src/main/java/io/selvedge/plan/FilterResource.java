@@ -3,7 +3,7 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
 import java.util.ArrayList;
@@ -52,7 +52,7 @@ public sealed interface FilterResource extends HostResource {
             SortedSet<Cidr> protectedCidrs,
             SortedSet<IpAddress> rateLimitExempt,
             boolean overlay,
-            @Nullable OverlayTranslation translation)
+            @Nullable OverlayAddressTranslation translation)
             implements FilterResource {
         public FixedRules {
             rateLimitExempt = Collections.unmodifiableSortedSet(new TreeSet<>(rateLimitExempt));
@@ -87,19 +87,19 @@ public sealed interface FilterResource extends HostResource {
         }
 
         /**
-         * Returns whether the {@link RemoteCidr}s are protected in addition to {@link
+         * Returns whether the {@link RemoteClusterCidr}s are protected in addition to {@link
          * #protectedCidrs}. They are not listed, because there can be hundreds of them.
          */
         public boolean protectsRemoteCidrs() {
-            return protectedCidrs.contains(ClusterAdmission.CONTROL_RANGE);
+            return protectedCidrs.contains(ClusterSetAdmission.CONTROL_RANGE);
         }
 
         /** Returns a copy for a node in a cluster set, which also protects the control range. */
         public FixedRules inClusterSet(
-                boolean withOverlay, @Nullable OverlayTranslation translated) {
+                boolean withOverlay, @Nullable OverlayAddressTranslation translated) {
             var allProtected = new TreeSet<>(protectedCidrs);
             if (!allProtected.isEmpty()) {
-                allProtected.add(ClusterAdmission.CONTROL_RANGE);
+                allProtected.add(ClusterSetAdmission.CONTROL_RANGE);
             }
             return new FixedRules(
                     tunnelDevices,
@@ -186,7 +186,7 @@ public sealed interface FilterResource extends HostResource {
     }
 
     /** A pod CIDR of the local node. */
-    record OwnPods(Cidr cidr) implements FilterResource {
+    record LocalPodCidr(Cidr cidr) implements FilterResource {
         @Override
         public String key() {
             return "own " + cidr;
@@ -219,7 +219,7 @@ public sealed interface FilterResource extends HostResource {
      * A prefix of the host's own network that overlaps a prefix of the fabric. The host may
      * exchange traffic with it outside the tunnels.
      */
-    record Underlay(Cidr cidr) implements FilterResource {
+    record UnderlayPrefix(Cidr cidr) implements FilterResource {
         @Override
         public String key() {
             return "underlay " + cidr;
@@ -231,7 +231,7 @@ public sealed interface FilterResource extends HostResource {
      * allocated pod or fabric addresses. Both the host and its pods may exchange traffic with the
      * prefix outside the tunnels.
      */
-    record Lan(Cidr cidr) implements FilterResource {
+    record LanPrefix(Cidr cidr) implements FilterResource {
         @Override
         public String key() {
             return "lan " + cidr;
@@ -240,9 +240,9 @@ public sealed interface FilterResource extends HostResource {
 
     /**
      * A prefix of cloud pods that use another CNI plugin. These pods may exchange traffic with
-     * every {@link OpenEdge}.
+     * every {@link CloudReachableEdgeCidr}.
      */
-    record CloudPods(Cidr cidr) implements FilterResource {
+    record CloudPodCidr(Cidr cidr) implements FilterResource {
         @Override
         public String key() {
             return "cloud " + cidr;
@@ -250,7 +250,7 @@ public sealed interface FilterResource extends HostResource {
     }
 
     /** A pod CIDR of an edge that allows traffic with the cloud. */
-    record OpenEdge(Cidr cidr) implements FilterResource {
+    record CloudReachableEdgeCidr(Cidr cidr) implements FilterResource {
         @Override
         public String key() {
             return "open " + cidr;
@@ -261,7 +261,7 @@ public sealed interface FilterResource extends HostResource {
      * A pod CIDR of a remote cluster. Every packet from the overlay must have such a source or
      * destination. A {@link ClusterCidr} with the same prefix protects it.
      */
-    record RemoteCidr(Cidr cidr) implements FilterResource {
+    record RemoteClusterCidr(Cidr cidr) implements FilterResource {
         @Override
         public String key() {
             return "remote " + cidr;
@@ -273,7 +273,7 @@ public sealed interface FilterResource extends HostResource {
      * through the overlay. The two may have different IP families. The prefixes of one sender must
      * not overlap.
      */
-    record OverlaySender(IpAddress sender, Cidr source) implements FilterResource {
+    record AllowedOverlaySender(IpAddress sender, Cidr source) implements FilterResource {
         @Override
         public String key() {
             return "sender " + sender.asCidr() + " " + source;

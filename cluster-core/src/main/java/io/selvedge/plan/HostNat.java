@@ -37,7 +37,7 @@ public record HostNat(
         SortedMap<IpAddress, IpAddress> remoteGateways,
         SortedMap<IpAddress, IpAddress> localGateways,
         List<IpAddress> senders,
-        ApiRelay apiRelay,
+        ApiServerRelay apiRelay,
         SortedSet<Cidr> otherClusters) {
 
     /**
@@ -46,8 +46,9 @@ public record HostNat(
      * @param gateways the connector's gateway addresses; empty on other nodes
      * @param servers the TCP port of each API server, by address
      */
-    public record ApiRelay(List<IpAddress> gateways, SortedMap<IpAddress, Integer> servers) {
-        static final ApiRelay NONE = new ApiRelay(List.of(), Collections.emptySortedMap());
+    public record ApiServerRelay(List<IpAddress> gateways, SortedMap<IpAddress, Integer> servers) {
+        static final ApiServerRelay NONE =
+                new ApiServerRelay(List.of(), Collections.emptySortedMap());
     }
 
     static final HostNat NONE =
@@ -57,7 +58,7 @@ public record HostNat(
                     new TreeMap<>(),
                     new TreeMap<>(),
                     List.of(),
-                    ApiRelay.NONE,
+                    ApiServerRelay.NONE,
                     new TreeSet<>());
 
     public HostNat {

@@ -3,7 +3,7 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpResource.Rule;
@@ -109,7 +109,7 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
             fabric.add(settings.payload().fabricCidr());
             if (view.clusterSet().failsClosed()) {
                 fabric.addAll(view.clusterSet().remoteCidrs());
-                fabric.add(ClusterAdmission.CONTROL_RANGE);
+                fabric.add(ClusterSetAdmission.CONTROL_RANGE);
             }
             for (var prefix : prefixes) {
                 fabric.stream()
@@ -140,10 +140,10 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
                 var rule = Rule.toMain(prefix, device, HostNetworkSettings.UNDERLAY_PRIORITY);
                 ip.put(rule.key(), new PlannedResource<>(rule, reason));
             });
-            var host = new FilterResource.Underlay(prefix);
+            var host = new FilterResource.UnderlayPrefix(prefix);
             filter.put(host.key(), new PlannedResource<>(host, reason));
             if (!view.usesAddressesIn(prefix) && !hasRemotePeers(prefix, plan, view)) {
-                var lan = new FilterResource.Lan(prefix);
+                var lan = new FilterResource.LanPrefix(prefix);
                 filter.put(lan.key(), new PlannedResource<>(lan, reason));
             }
         });

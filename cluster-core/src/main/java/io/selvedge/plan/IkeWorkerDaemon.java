@@ -80,7 +80,7 @@ public record IkeWorkerDaemon(int number) {
         if (areEnabled(plan)) {
             resources.putAll(plan.relay());
             plan.clusterPaths().tunnels().stream()
-                    .flatMap(ClusterPathPlan.Tunnel::connections)
+                    .flatMap(RemoteClusterPathPlan.Tunnel::connections)
                     .forEach(connection -> resources.remove(connection.key()));
             for (var peer : plan.peers().values()) {
                 var assigned = peer.alternates().assigned();

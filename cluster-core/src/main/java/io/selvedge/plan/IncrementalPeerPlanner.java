@@ -6,11 +6,11 @@ import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.IpsecResource.OwnKey;
-import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.IpsecResource.LocalPrivateKey;
+import io.selvedge.plan.PeerPlan.IkeDaemon;
 import io.selvedge.plan.ViewDiff.Changes;
 import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.Trusted;
+import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
@@ -32,10 +32,10 @@ final class IncrementalPeerPlanner {
     private final HostNetworkSettings config;
     private final Map<Subject, CachedPeer> cache = new HashMap<>();
     private PersistentSortedMap<Subject, PeerPlan> plans = PersistentSortedMap.empty();
-    private final Map<Daemon, PersistentSortedMap<String, PlannedResource<IpsecResource>>>
-            resources = new EnumMap<>(Daemon.class);
-    private @Nullable Trusted<NodeGrant> own;
-    private @Nullable Trusted<FabricSettings> settings;
+    private final Map<IkeDaemon, PersistentSortedMap<String, PlannedResource<IpsecResource>>>
+            resources = new EnumMap<>(IkeDaemon.class);
+    private @Nullable TrustedPayload<NodeGrant> own;
+    private @Nullable TrustedPayload<FabricSettings> settings;
 
     IncrementalPeerPlanner(Subject self, HostNetworkSettings config) {
         this.self = self;
@@ -44,7 +44,10 @@ final class IncrementalPeerPlanner {
 
     /** All inputs on which the plan for one peer depends. */
     private record Inputs(
-            Peering peering, TunnelEnd here, TunnelEnd there, Trusted<FabricSettings> settings) {}
+            Peering peering,
+            TunnelEnd here,
+            TunnelEnd there,
+            TrustedPayload<FabricSettings> settings) {}
 
     /** A planned IKE connection with its resource key. */
     private record KeyedConnection(String key, PlannedResource<IpsecResource> connection) {
@@ -76,7 +79,7 @@ final class IncrementalPeerPlanner {
         return plans;
     }
 
-    PersistentSortedMap<String, PlannedResource<IpsecResource>> resources(Daemon daemon) {
+    PersistentSortedMap<String, PlannedResource<IpsecResource>> resources(IkeDaemon daemon) {
         return resources.getOrDefault(daemon, PersistentSortedMap.empty());
     }
 
@@ -89,7 +92,10 @@ final class IncrementalPeerPlanner {
     }
 
     void update(
-            View view, Trusted<FabricSettings> settings, Trusted<NodeGrant> own, Changes changes) {
+            View view,
+            TrustedPayload<FabricSettings> settings,
+            TrustedPayload<NodeGrant> own,
+            Changes changes) {
         var resolver = new PeeringResolver(self, own.payload(), view, settings.payload());
         boolean replanAll =
                 !own.equals(this.own)
@@ -149,9 +155,10 @@ final class IncrementalPeerPlanner {
         }
     }
 
-    private void apply(SortedMap<Subject, @Nullable CachedPeer> updates, Trusted<NodeGrant> own) {
+    private void apply(
+            SortedMap<Subject, @Nullable CachedPeer> updates, TrustedPayload<NodeGrant> own) {
         if (!own.equals(this.own)) {
-            for (var daemon : Daemon.values()) {
+            for (var daemon : IkeDaemon.values()) {
                 resources.put(daemon, withKey(daemon, own));
             }
         }
@@ -166,16 +173,16 @@ final class IncrementalPeerPlanner {
             changed.put(node, now == null ? null : now.plan());
         });
         plans = plans.withAll(changed);
-        for (var daemon : Daemon.values()) {
+        for (var daemon : IkeDaemon.values()) {
             resources.put(daemon, replaceConnections(daemon, before, updates.values()));
         }
     }
 
     private PersistentSortedMap<String, PlannedResource<IpsecResource>> withKey(
-            Daemon daemon, Trusted<NodeGrant> now) {
-        var key = new OwnKey(now.payload().ikeKey());
+            IkeDaemon daemon, TrustedPayload<NodeGrant> now) {
+        var key = new LocalPrivateKey(now.payload().ikeKey());
         var reason = new PlanReason("authenticates this node in IKE", List.of(now.record()));
-        var previous = own == null ? key : new OwnKey(own.payload().ikeKey());
+        var previous = own == null ? key : new LocalPrivateKey(own.payload().ikeKey());
         return resources(daemon)
                 .with(previous.key(), null)
                 .with(key.key(), new PlannedResource<>(key, reason));
@@ -186,7 +193,7 @@ final class IncrementalPeerPlanner {
      * never collide, because they contain a hash of the peer's IKE key.
      */
     private PersistentSortedMap<String, PlannedResource<IpsecResource>> replaceConnections(
-            Daemon daemon,
+            IkeDaemon daemon,
             Collection<@Nullable CachedPeer> before,
             Collection<@Nullable CachedPeer> after) {
         var changes = new TreeMap<String, @Nullable PlannedResource<IpsecResource>>();
@@ -196,7 +203,7 @@ final class IncrementalPeerPlanner {
     }
 
     private static List<KeyedConnection> connections(
-            Daemon daemon, Collection<@Nullable CachedPeer> cache) {
+            IkeDaemon daemon, Collection<@Nullable CachedPeer> cache) {
         var connections = new ArrayList<KeyedConnection>();
         for (var each : cache) {
             if (each != null && each.keyed() != null && each.plan().daemon() == daemon) {

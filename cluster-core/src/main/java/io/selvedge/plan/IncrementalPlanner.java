@@ -7,9 +7,9 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.PeerPlan.IkeDaemon;
 import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.Trusted;
+import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -25,13 +25,13 @@ public final class IncrementalPlanner {
     private final HostNetworkSettings config;
     private final ViewDiff viewDiff = new ViewDiff();
     private final IncrementalPeerPlanner peers;
-    private final ClusterPathPlanner clusterPaths;
+    private final RemoteClusterPathPlanner clusterPaths;
     private final PacketFilterPlanner pairs;
     private final ClusterSetPlanner clusterSet;
     private final RemoteEdgePlanner remoteEdges;
     private SortedSet<IpAddress> rateLimitExempt = new TreeSet<>();
-    private @Nullable Trusted<FabricSettings> settings;
-    private @Nullable Trusted<NodeGrant> own;
+    private @Nullable TrustedPayload<FabricSettings> settings;
+    private @Nullable TrustedPayload<NodeGrant> own;
     private @Nullable BaseNodePlan baseline;
     private @Nullable CloudAccessPlanner cloudAccess;
 
@@ -41,7 +41,7 @@ public final class IncrementalPlanner {
     public IncrementalPlanner(Subject self, HostNetworkSettings config) {
         this.self = self;
         this.config = config;
-        this.clusterPaths = new ClusterPathPlanner(config);
+        this.clusterPaths = new RemoteClusterPathPlanner(config);
         this.peers = new IncrementalPeerPlanner(self, config);
         this.pairs = new PacketFilterPlanner(self);
         this.clusterSet = new ClusterSetPlanner(config);
@@ -76,7 +76,7 @@ public final class IncrementalPlanner {
                     new TreeMap<>(),
                     new TreeMap<>(),
                     new TreeMap<>(),
-                    CloudPlan.NONE);
+                    CloudAccessPlan.NONE);
         }
         var own = supportedGrant(view.grant(self));
         if (own == null || !config.supports(own.payload().fabricAddress().asCidr())) {
@@ -88,7 +88,7 @@ public final class IncrementalPlanner {
         peers.update(view, settings, own, changes);
         var grant = own.payload();
         var mode =
-                new AllowRulePlanner.Mode(
+                new AllowRulePlanner.LocalNodeProperties(
                         grant.isConnector(),
                         grant.isRelay(),
                         settings.payload().cloud().usesForeignCni(grant));
@@ -100,11 +100,11 @@ public final class IncrementalPlanner {
                         baseline.ip(),
                         pairs.filter(),
                         baseline.cni(),
-                        peers.resources(Daemon.RELAY),
-                        peers.resources(Daemon.DIRECT),
+                        peers.resources(IkeDaemon.RELAY),
+                        peers.resources(IkeDaemon.DIRECT),
                         peers.plans(),
-                        CloudPlan.NONE,
-                        ClusterPathPlan.NONE,
+                        CloudAccessPlan.NONE,
+                        RemoteClusterPathPlan.NONE,
                         pairs.relayReasons());
         if (cloudAccess != null) {
             next = cloudAccess.addTo(next, view);
@@ -115,13 +115,13 @@ public final class IncrementalPlanner {
         return plan;
     }
 
-    private @Nullable Trusted<FabricSettings> supportedSettings(
-            @Nullable Trusted<FabricSettings> trusted) {
+    private @Nullable TrustedPayload<FabricSettings> supportedSettings(
+            @Nullable TrustedPayload<FabricSettings> trusted) {
         if (trusted == null || config.ipv6()) {
             return trusted;
         }
         var payload = trusted.payload();
-        return new Trusted<>(
+        return new TrustedPayload<>(
                 new FabricSettings(
                         payload.cluster(),
                         config.supported(payload.clusterCidrs()),
@@ -135,12 +135,13 @@ public final class IncrementalPlanner {
                 trusted.record());
     }
 
-    private @Nullable Trusted<NodeGrant> supportedGrant(@Nullable Trusted<NodeGrant> trusted) {
+    private @Nullable TrustedPayload<NodeGrant> supportedGrant(
+            @Nullable TrustedPayload<NodeGrant> trusted) {
         if (trusted == null || config.ipv6()) {
             return trusted;
         }
         var payload = trusted.payload();
-        return new Trusted<>(
+        return new TrustedPayload<>(
                 new NodeGrant(
                         payload.name(),
                         payload.roles(),
@@ -174,8 +175,8 @@ public final class IncrementalPlanner {
     }
 
     private BaseNodePlan updateBaseline(
-            Trusted<FabricSettings> settings,
-            Trusted<NodeGrant> own,
+            TrustedPayload<FabricSettings> settings,
+            TrustedPayload<NodeGrant> own,
             SortedSet<IpAddress> rateLimitExempt) {
         var current = baseline;
         if (current == null
@@ -205,7 +206,7 @@ public final class IncrementalPlanner {
                 new TreeMap<>(),
                 new TreeMap<>(),
                 new TreeMap<>(),
-                CloudPlan.NONE);
+                CloudAccessPlan.NONE);
     }
 
     private void reset() {

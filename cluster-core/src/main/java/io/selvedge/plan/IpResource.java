@@ -13,7 +13,7 @@ import static io.selvedge.plan.HostNetworkSettings.UNREACHABLE_METRIC;
 import static io.selvedge.plan.HostNetworkSettings.UPLINK_METRIC;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IpAddress;
 import java.util.Collections;
 import java.util.SortedSet;
@@ -284,7 +284,7 @@ public sealed interface IpResource extends HostResource {
                 IpAddress outerSource,
                 IpAddress outerDestination,
                 @Nullable IpAddress source) {
-            int tos = ClusterAdmission.CONTROL_RANGE.contains(to) ? PROBE_TOS : 0;
+            int tos = ClusterSetAdmission.CONTROL_RANGE.contains(to) ? PROBE_TOS : 0;
             return new Route(
                     to,
                     PATH_TABLE,

@@ -3,7 +3,7 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.Digests;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface IpsecResource extends HostResource {
 
     /** The node's private IKE key, identified by its public key. */
-    record OwnKey(IkeKey publicKey) implements IpsecResource {
+    record LocalPrivateKey(IkeKey publicKey) implements IpsecResource {
         @Override
         public String key() {
             return "key " + digest(publicKey);
@@ -58,7 +58,7 @@ public sealed interface IpsecResource extends HostResource {
             boolean initiator,
             SortedSet<Cidr> localSelectors,
             SortedSet<Cidr> remoteSelectors,
-            @Nullable Selectors transit,
+            @Nullable TrafficSelectors transit,
             @Nullable IpAddress localAddress,
             String name)
             implements IpsecResource {
@@ -118,7 +118,7 @@ public sealed interface IpsecResource extends HostResource {
          * Returns a copy with a second CHILD_SA for relayed (transit) traffic, or this connection
          * if the argument is null. This connection must not have such a CHILD_SA yet.
          */
-        public Connection withTransit(@Nullable Selectors second) {
+        public Connection withTransit(@Nullable TrafficSelectors second) {
             if (second == null) {
                 return this;
             }
@@ -195,7 +195,7 @@ public sealed interface IpsecResource extends HostResource {
          */
         public int remoteEdgeReqid() {
             return !isToRemoteCluster()
-                            || ClusterAdmission.CONTROL_RANGE.contains(remoteSelectors.first())
+                            || ClusterSetAdmission.CONTROL_RANGE.contains(remoteSelectors.first())
                     ? 0
                     : 0x2000_0000
                             | (Integer.parseUnsignedInt(digest(remoteSelectors.first()), 0, 8, 16)
@@ -244,7 +244,7 @@ public sealed interface IpsecResource extends HostResource {
          */
         public boolean accepts(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
             return hasSelectors(local, remote)
-                    || new Selectors(localSelectors, remoteSelectors).accepts(local, remote);
+                    || new TrafficSelectors(localSelectors, remoteSelectors).accepts(local, remote);
         }
     }
 
@@ -252,8 +252,8 @@ public sealed interface IpsecResource extends HostResource {
      * The traffic selectors of a CHILD_SA. They match packets between any local prefix and any
      * remote prefix, in both directions (RFC 7296, section 2.9).
      */
-    record Selectors(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
-        public Selectors {
+    record TrafficSelectors(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
+        public TrafficSelectors {
             local = Collections.unmodifiableSortedSet(new TreeSet<>(local));
             remote = Collections.unmodifiableSortedSet(new TreeSet<>(remote));
         }
@@ -262,8 +262,8 @@ public sealed interface IpsecResource extends HostResource {
          * Returns selectors restricted to the IP families that both ends have, because no other
          * traffic could pass.
          */
-        static Selectors ofCommonFamilies(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
-            return new Selectors(ofFamilies(local, remote), ofFamilies(remote, local));
+        static TrafficSelectors ofCommonFamilies(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
+            return new TrafficSelectors(ofFamilies(local, remote), ofFamilies(remote, local));
         }
 
         /**

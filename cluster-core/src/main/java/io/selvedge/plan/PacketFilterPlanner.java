@@ -5,8 +5,8 @@ package io.selvedge.plan;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.AllowRulePlanner.Mode;
-import io.selvedge.plan.AllowRulePlanner.Party;
+import io.selvedge.plan.AllowRulePlanner.LocalNodeProperties;
+import io.selvedge.plan.AllowRulePlanner.NodeWithCommunities;
 import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.plan.ViewDiff.Changes;
 import io.selvedge.replication.trust.View;
@@ -34,7 +34,7 @@ final class PacketFilterPlanner {
             PersistentSortedMap.empty();
     private PersistentSortedMap<String, PlanReason> relayReasons = PersistentSortedMap.empty();
     private @Nullable BaseNodePlan baseline;
-    private @Nullable Mode mode;
+    private @Nullable LocalNodeProperties mode;
 
     PacketFilterPlanner(Subject self) {
         this.self = self;
@@ -56,7 +56,7 @@ final class PacketFilterPlanner {
     }
 
     /** Updates the filter for the given changes. */
-    void update(View view, Mode newMode, BaseNodePlan newBaseline, Changes changes) {
+    void update(View view, LocalNodeProperties newMode, BaseNodePlan newBaseline, Changes changes) {
         var before = changes.before();
         var rules = new AllowRulePlanner(self, view, newMode);
         if (before == null
@@ -149,7 +149,10 @@ final class PacketFilterPlanner {
      * @param included the partners for which another call adds the opposite direction
      */
     private void allow(
-            AllowRulePlanner rules, Party party, List<Party> partners, Set<Subject> included) {
+            AllowRulePlanner rules,
+            NodeWithCommunities party,
+            List<NodeWithCommunities> partners,
+            Set<Subject> included) {
         var pairs = new TreeMap<String, PlannedResource<FilterResource>>();
         for (var partner : partners) {
             rules.allow(party, partner, pairs);

@@ -107,18 +107,18 @@ public record PeerPlan(
         BACKBONE,
         /**
          * The peer is an edge of another cluster in the same shared Community. The tunnel
-         * transports only pod traffic. Such peers are in {@link ClusterPathPlan#edges}.
+         * transports only pod traffic. Such peers are in {@link RemoteClusterPathPlan#edges}.
          */
         REMOTE_EDGE;
 
         /** Returns the IKE daemon that manages tunnels of this kind. */
-        public Daemon daemon() {
-            return this == CONNECTOR ? Daemon.RELAY : Daemon.DIRECT;
+        public IkeDaemon daemon() {
+            return this == CONNECTOR ? IkeDaemon.RELAY : IkeDaemon.DIRECT;
         }
     }
 
     /** The two IKE daemons of a node. */
-    public enum Daemon {
+    public enum IkeDaemon {
         /** Manages the tunnels between nodes and connectors. */
         RELAY,
         /**
@@ -141,7 +141,7 @@ public record PeerPlan(
     }
 
     /** Returns the IKE daemon that manages the tunnel to this peer. */
-    public Daemon daemon() {
+    public IkeDaemon daemon() {
         return kind.daemon();
     }
 

@@ -4,7 +4,7 @@ package io.selvedge.plan;
 
 import io.selvedge.model.Payload.Community;
 import io.selvedge.plan.PeerPlan.Kind;
-import io.selvedge.replication.trust.View.Trusted;
+import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
  * @param community the alphabetically first Community that both nodes are members of; null for
  *     other kinds of peering
  */
-record Peering(Kind kind, @Nullable Trusted<Community> community) {
+record Peering(Kind kind, @Nullable TrustedPayload<Community> community) {
     static final Peering CONNECTOR = new Peering(Kind.CONNECTOR, null);
     static final Peering BACKBONE = new Peering(Kind.BACKBONE, null);
 
-    static Peering of(Trusted<Community> community) {
+    static Peering of(TrustedPayload<Community> community) {
         return new Peering(Kind.COMMUNITY, community);
     }
 

@@ -36,8 +36,8 @@ public record Plan(
         PersistentSortedMap<String, PlannedResource<IpsecResource>> relay,
         PersistentSortedMap<String, PlannedResource<IpsecResource>> direct,
         PersistentSortedMap<Subject, PeerPlan> peers,
-        CloudPlan cloud,
-        ClusterPathPlan clusterPaths,
+        CloudAccessPlan cloud,
+        RemoteClusterPathPlan clusterPaths,
         PersistentSortedMap<String, PlanReason> relayReasons) {
 
     /** Creates a plan without remote clusters and relayed pairs from any sorted maps. */
@@ -50,7 +50,7 @@ public record Plan(
             SortedMap<String, PlannedResource<IpsecResource>> relay,
             SortedMap<String, PlannedResource<IpsecResource>> direct,
             SortedMap<Subject, PeerPlan> peers,
-            CloudPlan cloud) {
+            CloudAccessPlan cloud) {
         this(
                 self,
                 ownAddress,
@@ -61,7 +61,7 @@ public record Plan(
                 PersistentSortedMap.copyOf(direct),
                 PersistentSortedMap.copyOf(peers),
                 cloud,
-                ClusterPathPlan.NONE,
+                RemoteClusterPathPlan.NONE,
                 PersistentSortedMap.empty());
     }
 
@@ -78,7 +78,8 @@ public record Plan(
     }
 
     /** Returns a copy with paths to remote clusters and the IKE connections that they need. */
-    Plan with(ClusterPathPlan paths, Map<String, PlannedResource<IpsecResource>> connections) {
+    Plan with(
+            RemoteClusterPathPlan paths, Map<String, PlannedResource<IpsecResource>> connections) {
         return withTunnels(ip, relay.withAll(connections), direct, peers, paths);
     }
 
@@ -88,7 +89,7 @@ public record Plan(
             PersistentSortedMap<String, PlannedResource<IpsecResource>> otherRelay,
             PersistentSortedMap<String, PlannedResource<IpsecResource>> otherDirect,
             PersistentSortedMap<Subject, PeerPlan> otherPeers,
-            ClusterPathPlan paths) {
+            RemoteClusterPathPlan paths) {
         return new Plan(
                 self,
                 ownAddress,
@@ -104,8 +105,8 @@ public record Plan(
     }
 
     /**
-     * Returns the plan for path selection, in which the {@link ClusterPathPlan#edges} are peers
-     * too. Returns this plan if there are none.
+     * Returns the plan for path selection, in which the {@link RemoteClusterPathPlan#edges} are
+     * peers too. Returns this plan if there are none.
      */
     public Plan withRemoteEdgesAsPeers() {
         if (clusterPaths.edges().isEmpty()) {
@@ -131,7 +132,7 @@ public record Plan(
     Plan with(
             PersistentSortedMap<String, PlannedResource<IpResource>> otherIp,
             PersistentSortedMap<String, PlannedResource<FilterResource>> otherFilter,
-            CloudPlan otherCloud) {
+            CloudAccessPlan otherCloud) {
         return new Plan(
                 self,
                 ownAddress,

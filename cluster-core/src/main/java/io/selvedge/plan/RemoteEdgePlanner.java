@@ -3,8 +3,7 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterMembership;
-import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.Digests;
 import io.selvedge.model.ExportedEdge;
 import io.selvedge.model.IkeKey;
@@ -12,15 +11,16 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RemoteCidrLimits;
+import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.IpsecResource.Selectors;
+import io.selvedge.plan.IpsecResource.TrafficSelectors;
 import io.selvedge.replication.trust.ClusterSetView;
-import io.selvedge.replication.trust.RemoteEdges;
-import io.selvedge.replication.trust.TrustedCluster;
+import io.selvedge.replication.trust.RemoteEdgeRecordReader;
+import io.selvedge.replication.trust.TrustedMemberCluster;
 import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.Trusted;
+import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -58,10 +58,10 @@ final class RemoteEdgePlanner {
     private record Inputs(
             ClusterSetView set,
             FabricSettings settings,
-            ClusterMembership membership,
+            ClusterSetMembership membership,
             NodeGrant own,
-            Trusted<ExportedEdge> here,
-            SortedMap<Subject, Optional<RemoteEdges.Copies>> edges) {}
+            TrustedPayload<ExportedEdge> here,
+            SortedMap<Subject, Optional<RemoteEdgeRecordReader.RemoteEdgeRecords>> edges) {}
 
     RemoteEdgePlanner(HostNetworkSettings config) {
         this.config = config;
@@ -74,7 +74,7 @@ final class RemoteEdgePlanner {
         if (next == null) {
             result = null;
         } else if (result == null || plan != base || !next.equals(inputs)) {
-            var planned = new Tunnels(next, plan).plan();
+            var planned = new TunnelPlanBuilder(next, plan).plan();
             result = planned.equals(result) ? result : planned;
         }
         inputs = next;
@@ -95,18 +95,19 @@ final class RemoteEdgePlanner {
                 || !own.payload().isEdge()) {
             return null;
         }
-        var byCluster = new HashMap<String, Map<String, RemoteEdges.Copies>>();
-        var edges = new TreeMap<Subject, Optional<RemoteEdges.Copies>>();
-        for (var edge : RemoteEdges.of(set, own.payload().name())) {
+        var byCluster =
+                new HashMap<String, Map<String, RemoteEdgeRecordReader.RemoteEdgeRecords>>();
+        var edges = new TreeMap<Subject, Optional<RemoteEdgeRecordReader.RemoteEdgeRecords>>();
+        for (var edge : RemoteEdgeRecordReader.of(set, own.payload().name())) {
             var copies =
                     byCluster.computeIfAbsent(
                             edge.cluster(),
                             name ->
-                                    RemoteEdges.read(
+                                    RemoteEdgeRecordReader.read(
                                             view, cluster(set, name), connectorInUse(plan, name)));
             edges.put(edge, Optional.ofNullable(copies.get(edge.uid())));
         }
-        var here = RemoteEdges.describe(view, plan.self(), own.payload());
+        var here = RemoteEdgeRecordReader.describe(view, plan.self(), own.payload());
         return edges.isEmpty()
                 ? null
                 : new Inputs(
@@ -114,7 +115,7 @@ final class RemoteEdgePlanner {
                         settings.payload(),
                         membership,
                         own.payload(),
-                        new Trusted<>(here, own.record()),
+                        new TrustedPayload<>(here, own.record()),
                         edges);
     }
 
@@ -125,17 +126,17 @@ final class RemoteEdgePlanner {
             return "";
         }
         return remote.reported().values().stream()
-                .min(Comparator.comparing(route -> route.state() == ClusterRoutes.State.DOWN))
-                .map(ClusterRoutes.Route::connector)
+                .min(Comparator.comparing(route -> route.state() == RemoteClusterRoutes.State.DOWN))
+                .map(RemoteClusterRoutes.Route::connector)
                 .orElse("");
     }
 
-    private static TrustedCluster cluster(ClusterSetView set, String name) {
+    private static TrustedMemberCluster cluster(ClusterSetView set, String name) {
         return Objects.requireNonNull(set.clusters().get(name));
     }
 
     /** The inputs and the growing result of one computation. */
-    private final class Tunnels {
+    private final class TunnelPlanBuilder {
         private final Inputs in;
         private final Plan plan;
         private final Subject self;
@@ -144,7 +145,7 @@ final class RemoteEdgePlanner {
         private final SortedMap<Subject, String> relayed = new TreeMap<>();
         private final Set<Integer> reqids = new HashSet<>();
 
-        Tunnels(Inputs in, Plan plan) {
+        TunnelPlanBuilder(Inputs in, Plan plan) {
             this.in = in;
             this.plan = plan;
             this.self = new Subject(in.set().self(), in.own().name());
@@ -185,10 +186,11 @@ final class RemoteEdgePlanner {
         }
 
         /** Plans one remote edge, or returns the reason why its traffic must be relayed. */
-        private @Nullable String add(Subject edge, RemoteEdges.@Nullable Copies copies) {
+        private @Nullable String add(
+                Subject edge, RemoteEdgeRecordReader.@Nullable RemoteEdgeRecords copies) {
             var local = podCidrs(self);
             local.retainAll(in.own().podCidrs());
-            var selectors = Selectors.ofCommonFamilies(local, podCidrs(edge));
+            var selectors = TrafficSelectors.ofCommonFamilies(local, podCidrs(edge));
             if (selectors.local().isEmpty()) {
                 return "the profiles of the clusters list no pod CIDRs of the same IP family for the two edges";
             }
@@ -209,7 +211,10 @@ final class RemoteEdgePlanner {
         }
 
         private @Nullable String add(
-                Subject edge, Trusted<ExportedEdge> record, IkeKey key, Selectors selectors) {
+                Subject edge,
+                TrustedPayload<ExportedEdge> record,
+                IkeKey key,
+                TrafficSelectors selectors) {
             var here = end(self, in.here());
             var there = end(edge, record);
             var plain = DirectPath.toPublicEnd(here, there);
@@ -255,7 +260,7 @@ final class RemoteEdgePlanner {
 
         private void put(
                 Subject edge,
-                Selectors selectors,
+                TrafficSelectors selectors,
                 @Nullable Connection connection,
                 AlternatePaths.@Nullable HolePunchMappings punch,
                 PlanReason reason) {
@@ -282,7 +287,7 @@ final class RemoteEdgePlanner {
          * Returns the routes into the tunnel. They are more specific than the routes into the
          * overlay, and have the same MTU, so that a fallback does not affect a connection.
          */
-        private List<Route> routes(Subject edge, Selectors selectors) {
+        private List<Route> routes(Subject edge, TrafficSelectors selectors) {
             var overlay = Cidr.merged(cluster(in.set(), edge.cluster()).admission().podCidrs());
             var routes = new ArrayList<Route>();
             for (var cidr : selectors.remote()) {
@@ -312,20 +317,20 @@ final class RemoteEdgePlanner {
         }
     }
 
-    private static DirectPath.End end(Subject edge, Trusted<ExportedEdge> record) {
+    private static DirectPath.PathEnd end(Subject edge, TrustedPayload<ExportedEdge> record) {
         var described = record.payload();
         var mapping = described.mapping();
-        return new DirectPath.End(
+        return new DirectPath.PathEnd(
                 edge,
                 edge.cluster() + "." + edge.uid(),
                 described.publicAddresses(),
                 described.publicPort(),
                 List.of(record.record()),
-                mapping == null ? null : new Trusted<>(mapping, record.record()));
+                mapping == null ? null : new TrustedPayload<>(mapping, record.record()));
     }
 
     private static String identity(Subject edge) {
-        return ClusterPathPlanner.identity(
+        return RemoteClusterPathPlanner.identity(
                 edge.cluster(), edge.uid(), Digests.shortHex(edge.uid()));
     }
 }

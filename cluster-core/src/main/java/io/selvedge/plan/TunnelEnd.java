@@ -9,7 +9,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Observation;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.Trusted;
+import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
  */
 record TunnelEnd(
         Subject node,
-        Trusted<NodeGrant> grant,
-        @Nullable Trusted<Endpoint> endpoint,
-        @Nullable Trusted<Observation> observation,
-        @Nullable Trusted<NatMapping> mapping,
+        TrustedPayload<NodeGrant> grant,
+        @Nullable TrustedPayload<Endpoint> endpoint,
+        @Nullable TrustedPayload<Observation> observation,
+        @Nullable TrustedPayload<NatMapping> mapping,
         List<Subject> connectors) {
     /**
      * Returns the tunnel end with the node's endpoint, observed address and NAT mapping, which are
@@ -66,7 +66,7 @@ record TunnelEnd(
         return address;
     }
 
-    private static Trusted<NodeGrant> grantOf(View view, Subject node) {
+    private static TrustedPayload<NodeGrant> grantOf(View view, Subject node) {
         var grant = view.grant(node);
         if (grant == null) {
             throw new IllegalStateException(

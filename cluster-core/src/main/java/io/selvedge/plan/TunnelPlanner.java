@@ -7,10 +7,10 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.IpsecResource.Selectors;
+import io.selvedge.plan.IpsecResource.TrafficSelectors;
 import io.selvedge.plan.PeerPlan.Kind;
 import io.selvedge.plan.PeerPlan.PathType;
-import io.selvedge.replication.trust.View.Trusted;
+import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * Plans the tunnel between two nodes from the perspective of one of them. The result depends only
  * on the arguments, and swapping the two ends gives the matching plan for the other node.
  */
-record TunnelPlanner(Trusted<FabricSettings> settings, HostNetworkSettings config) {
+record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSettings config) {
     PeerPlan plan(Peering peering, TunnelEnd here, TunnelEnd there) {
         return switch (peering.kind()) {
             case CONNECTOR -> viaConnector(peering, here, there);
@@ -52,7 +52,7 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostNetworkSettings confi
         var all = new TreeSet<Cidr>(controlOnly ? List.of() : fabric.clusterCidrs());
         all.add(fabric.fabricCidr());
         var wide =
-                Selectors.ofCommonFamilies(
+                TrafficSelectors.ofCommonFamilies(
                         isConnector(here) ? all : local, isConnector(there) ? all : remote);
         int configuredPort =
                 there.payload().publicPort() == 0
@@ -61,7 +61,7 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostNetworkSettings confi
         int port = configuredPort == 0 || !initiator ? Connection.IKE_PORT : configuredPort;
         var assigned =
                 fabric.ports().workers() && !mesh
-                        ? new AlternatePaths.WorkerAssignment(
+                        ? new AlternatePaths.IkeWorkerAssignment(
                                 IkeWorkerDaemon.of(
                                         (initiator ? here : there).payload().fabricAddress()),
                                 port)
@@ -75,7 +75,11 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostNetworkSettings confi
                         !addresses.isEmpty());
         var connection =
                 fabric.hasStandby()
-                        ? connection(here, there, target, Selectors.ofCommonFamilies(local, remote))
+                        ? connection(
+                                        here,
+                                        there,
+                                        target,
+                                        TrafficSelectors.ofCommonFamilies(local, remote))
                                 .withTransit(wide)
                         : connection(here, there, target, wide);
         boolean usesOtherConnector =
@@ -149,14 +153,14 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostNetworkSettings confi
         var punch =
                 plain != null
                         ? null
-                        : DirectPath.End.of(here).holePunchTo(DirectPath.End.of(there));
+                        : DirectPath.PathEnd.of(here).holePunchTo(DirectPath.PathEnd.of(there));
         records.addAll(path.reason().records());
         return peer(
                 peering.kind(),
                 here,
                 there,
                 path.via(),
-                connection(here, there, target, Selectors.ofCommonFamilies(local, remote))
+                connection(here, there, target, TrafficSelectors.ofCommonFamilies(local, remote))
                         .withTransit(transit),
                 routes,
                 new PlanReason(peering.rule() + "; " + path.reason().rule(), List.copyOf(records)),
@@ -175,13 +179,13 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostNetworkSettings confi
      * Returns the traffic selectors with which a relay edge forwards traffic for the other edge.
      * Returns null unless exactly one of the two edges is a relay.
      */
-    private @Nullable Selectors transitSelectors(TunnelEnd here, TunnelEnd there) {
+    private @Nullable TrafficSelectors transitSelectors(TunnelEnd here, TunnelEnd there) {
         if (here.payload().isRelay() == there.payload().isRelay()) {
             return null;
         }
         return here.payload().isRelay()
-                ? Selectors.ofCommonFamilies(relayablePrefixes(here), there.prefixes())
-                : Selectors.ofCommonFamilies(here.prefixes(), relayablePrefixes(there));
+                ? TrafficSelectors.ofCommonFamilies(relayablePrefixes(here), there.prefixes())
+                : TrafficSelectors.ofCommonFamilies(here.prefixes(), relayablePrefixes(there));
     }
 
     /**
@@ -200,7 +204,7 @@ record TunnelPlanner(Trusted<FabricSettings> settings, HostNetworkSettings confi
     private record Target(List<IpAddress> addresses, int port, boolean initiator) {}
 
     private static Connection connection(
-            TunnelEnd here, TunnelEnd there, Target target, Selectors selectors) {
+            TunnelEnd here, TunnelEnd there, Target target, TrafficSelectors selectors) {
         return new Connection(
                 here.payload().name(),
                 here.payload().ikeKey(),

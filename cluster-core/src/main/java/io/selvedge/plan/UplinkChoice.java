@@ -99,7 +99,7 @@ public record UplinkChoice(
         var relayedEdges = new TreeMap<>(plan.clusterPaths().relayedEdges());
         for (var peer : moved) {
             var planned = peer.isRemoteEdge() ? edges : peers;
-            boolean isRelay = peer.daemon() == PeerPlan.Daemon.RELAY;
+            boolean isRelay = peer.daemon() == PeerPlan.IkeDaemon.RELAY;
             var daemon = isRelay ? relay : direct;
             var key = peer.connection() == null ? null : peer.connection().key();
             var previous = (isRelay ? plan.relay() : plan.direct()).get(key);

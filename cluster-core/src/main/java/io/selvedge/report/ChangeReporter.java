@@ -5,7 +5,7 @@ package io.selvedge.report;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.PathKind;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.IkeSa;
@@ -131,7 +131,12 @@ public final class ChangeReporter {
         for (var peer : changed) {
             var planned = next.peers().get(peer);
             if (planned != null && !before.peers().containsKey(peer)) {
-                reports.add(tunnel(peer, Stage.PLANNED, PathKind.NONE, cause("planned", planned)));
+                reports.add(
+                        tunnel(
+                                peer,
+                                TunnelStage.PLANNED,
+                                PathKind.NONE,
+                                cause("planned", planned)));
             }
         }
         for (var peer : changed) {
@@ -145,7 +150,7 @@ public final class ChangeReporter {
                 reports.add(
                         tunnel(
                                 peer,
-                                Stage.REMOVED,
+                                TunnelStage.REMOVED,
                                 PathKind.NONE,
                                 cause("no longer planned", planned)));
             }
@@ -228,8 +233,8 @@ public final class ChangeReporter {
     }
 
     /** Records a change of a tunnel, and returns whether it is a rekey that follows a rekey. */
-    private boolean isRepeatedRekey(Subject peer, Stage stage) {
-        if (stage == Stage.REKEYED) {
+    private boolean isRepeatedRekey(Subject peer, TunnelStage stage) {
+        if (stage == TunnelStage.REKEYED) {
             return !rekeyed.add(peer);
         }
         rekeyed.remove(peer);
@@ -242,33 +247,34 @@ public final class ChangeReporter {
      */
     private Report.Tunnel currentState(PeerPlan peer) {
         var now = pathStates.getOrDefault(peer.peer(), PathState.NONE);
-        var stage = Objects.requireNonNullElse(stage(PathState.NONE, now), Stage.PLANNED);
+        var stage = Objects.requireNonNullElse(stage(PathState.NONE, now), TunnelStage.PLANNED);
         var rule = rule(PathKind.NONE, now.pathKind(), stage);
         return tunnel(peer.peer(), stage, now.pathKind(), cause(rule, peer).asPreexisting());
     }
 
-    private static @Nullable Stage stage(PathState before, PathState now) {
+    private static @Nullable TunnelStage stage(PathState before, PathState now) {
         if (now.pathKind() != before.pathKind()) {
             return switch (now.pathKind()) {
-                case NONE -> Stage.LOST;
-                case RELAY -> Stage.RELAYED;
-                case DIRECT, LAN -> isDirect(before.pathKind()) ? Stage.MOVED : Stage.ESTABLISHED;
+                case NONE -> TunnelStage.LOST;
+                case RELAY -> TunnelStage.RELAYED;
+                case DIRECT, LAN ->
+                        isDirect(before.pathKind()) ? TunnelStage.MOVED : TunnelStage.ESTABLISHED;
             };
         }
         if (!isDirect(now.pathKind())) {
             return null;
         }
         if (!before.endpoints().isEmpty() && !before.endpoints().containsAll(now.endpoints())) {
-            return Stage.MOVED;
+            return TunnelStage.MOVED;
         }
-        return before.childSas().containsAll(now.childSas()) ? null : Stage.REKEYED;
+        return before.childSas().containsAll(now.childSas()) ? null : TunnelStage.REKEYED;
     }
 
     private static boolean isDirect(PathKind pathKind) {
         return pathKind == PathKind.DIRECT || pathKind == PathKind.LAN;
     }
 
-    private static String rule(PathKind before, PathKind now, Stage stage) {
+    private static String rule(PathKind before, PathKind now, TunnelStage stage) {
         return switch (stage) {
             case ESTABLISHED -> "the direct path is healthy";
             case RELAYED ->
@@ -306,7 +312,7 @@ public final class ChangeReporter {
     }
 
     private static Report.Tunnel tunnel(
-            Subject peer, Stage stage, PathKind pathKind, ReportCause cause) {
+            Subject peer, TunnelStage stage, PathKind pathKind, ReportCause cause) {
         return new Report.Tunnel(peer, stage, pathKind, cause);
     }
 

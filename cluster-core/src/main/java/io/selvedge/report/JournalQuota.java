@@ -83,7 +83,7 @@ public final class JournalQuota {
         return COMMIT_COST
                 + switch (message) {
                     case ReportMessage.Batch batch -> batch.reports().size();
-                    case ReportMessage.Hello _ -> EPOCH_COST;
+                    case ReportMessage.OpenEpoch _ -> EPOCH_COST;
                 };
     }
 }

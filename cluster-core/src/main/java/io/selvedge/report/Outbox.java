@@ -174,7 +174,7 @@ public final class Outbox {
      */
     public List<ReportMessage.FromNode> due(long millis) {
         return epoch == 0
-                ? sendWindow.requestEpoch(new ReportMessage.Hello(nonce, previousEpoch), millis)
+                ? sendWindow.requestEpoch(new ReportMessage.OpenEpoch(nonce, previousEpoch), millis)
                 : sendWindow.batches(reports, epoch, written, millis);
     }
 
@@ -185,7 +185,7 @@ public final class Outbox {
     public void received(ReportMessage.FromGateway message, long millis) {
         clock.follow(message.now());
         switch (message) {
-            case ReportMessage.Welcome welcome -> {
+            case ReportMessage.EpochOpened welcome -> {
                 if (epoch == 0 && welcome.nonce() == nonce) {
                     adoptEpoch(welcome);
                 }
@@ -249,7 +249,7 @@ public final class Outbox {
         sendWindow.restart();
     }
 
-    private void adoptEpoch(ReportMessage.Welcome welcome) {
+    private void adoptEpoch(ReportMessage.EpochOpened welcome) {
         drop(reports, Math.min(welcome.previousUpTo(), previousEpochLast));
         var first = reports.peekFirst();
         boolean neverMissed = previousEpoch == 0 && welcome.first();
@@ -282,7 +282,7 @@ public final class Outbox {
 
     private void trim() {
         long target = settings.bytesMax() / 4 * 3;
-        drop(each -> each.timestamped().report().weight() == Report.Weight.TELEMETRY, target);
+        drop(each -> each.timestamped().report().weight() == Report.Priority.TELEMETRY, target);
         if (bytes > settings.bytesMax() / 8 * 7) {
             drop(_ -> true, target);
         }
@@ -318,7 +318,7 @@ public final class Outbox {
     private List<OutboxLine> allLines() {
         var lines = new ArrayList<OutboxLine>();
         long before = reports.isEmpty() ? last : reports.getFirst().first() - 1;
-        lines.add(new OutboxLine.Head(epoch, before, clock.last()));
+        lines.add(new OutboxLine.Header(epoch, before, clock.last()));
         for (var each : reports) {
             long entryEpoch =
                     epoch == 0 && each.first() <= previousEpochLast ? previousEpoch : epoch;

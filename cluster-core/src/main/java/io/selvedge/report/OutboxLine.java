@@ -8,7 +8,7 @@ import java.util.List;
 
 /**
  * One line of the outbox file. The file is a sequence of these lines that starts with a {@link
- * Head}.
+ * Header}.
  */
 public sealed interface OutboxLine {
     /**
@@ -20,7 +20,7 @@ public sealed interface OutboxLine {
     /** Returns whether all values are in the range that an outbox can have written. */
     default boolean isValid() {
         return switch (this) {
-            case Head(long epoch, long last, var hlc) ->
+            case Header(long epoch, long last, var hlc) ->
                     isInRange(epoch) && isInRange(last) && isInRange(hlc.millis());
             case Entry(long epoch, long number, var timestamped) ->
                     isInRange(epoch)
@@ -40,7 +40,7 @@ public sealed interface OutboxLine {
         long last = VALUE_LIMIT;
         for (int i = 0; i < lines.size(); i++) {
             switch (lines.get(i)) {
-                case Head head -> last = head.last();
+                case Header head -> last = head.last();
                 case Entry(_, long number, var timestamped) -> {
                     if (number > last + 1) {
                         return i;
@@ -68,7 +68,7 @@ public sealed interface OutboxLine {
      * @param last the last sequence number assigned before the following lines
      * @param hlc a timestamp that is no earlier than that of the last report
      */
-    record Head(long epoch, long last, HybridTimestamp hlc) implements OutboxLine {}
+    record Header(long epoch, long last, HybridTimestamp hlc) implements OutboxLine {}
 
     /**
      * A line that stores one report with its sequence number. {@code epoch} is the run of sequence

@@ -6,7 +6,7 @@ import io.selvedge.model.Report.Gap;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.FromNode;
-import io.selvedge.wire.ReportMessage.Hello;
+import io.selvedge.wire.ReportMessage.OpenEpoch;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The inbox is immutable, so that it can be part of a journaled state. Send a {@link #receipt}
  * only after the state that it acknowledges is durable.
  *
- * @param nonce the nonce of the {@link Hello} that opened the current epoch
+ * @param nonce the nonce of the {@link OpenEpoch} that opened the current epoch
  * @param epoch the current epoch; 0 before the first one
  * @param upTo the last accepted sequence number of each recent epoch
  * @param any whether any report has ever been accepted
@@ -84,7 +84,7 @@ public record ReceivedReportTracker(
      * Handles a node's request to restart its report numbering, and returns an inbox with a new,
      * higher epoch. Returns this inbox if the request is a retransmission with the same nonce.
      */
-    public ReceivedReportTracker open(Hello hello) {
+    public ReceivedReportTracker open(OpenEpoch hello) {
         boolean retransmitted = epoch > 0 && hello.nonce() == nonce;
         // Clamp the value so that a node cannot exhaust the range of epoch numbers.
         long previousEpoch = Math.clamp(hello.previousEpoch(), 0, PREVIOUS_EPOCH_MAX);
@@ -114,7 +114,7 @@ public record ReceivedReportTracker(
     /** Returns the receipt for a message that has already been applied to this inbox. */
     public ReportAck receipt(FromNode message) {
         return switch (message) {
-            case Hello hello ->
+            case OpenEpoch hello ->
                     new ReportAck.EpochOpened(epoch, lastAccepted(hello.previousEpoch()), !any);
             case Batch _ -> new ReportAck.Journaled(epoch, lastAccepted(epoch));
         };

@@ -49,7 +49,7 @@ record RestoredOutboxState(
         Replayer all(List<OutboxLine> lines) {
             for (var line : lines) {
                 switch (line) {
-                    case OutboxLine.Head head -> head(head);
+                    case OutboxLine.Header head -> head(head);
                     case OutboxLine.Entry(long epoch, long number, var timestamped) ->
                             entry(epoch, StoredReport.of(number, timestamped));
                     case OutboxLine.Acknowledged(long epoch, long upTo) ->
@@ -59,7 +59,7 @@ record RestoredOutboxState(
             return this;
         }
 
-        private void head(OutboxLine.Head head) {
+        private void head(OutboxLine.Header head) {
             hasHead = true;
             current = head.epoch();
             hlc = hlc.max(head.hlc());

@@ -64,7 +64,7 @@ final class SendWindow {
         deadline = Long.MIN_VALUE;
     }
 
-    List<FromNode> requestEpoch(ReportMessage.Hello hello, long millis) {
+    List<FromNode> requestEpoch(ReportMessage.OpenEpoch hello, long millis) {
         if (millis < deadline) {
             return List.of();
         }

@@ -4,14 +4,14 @@ package io.selvedge.wire;
 
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterMembership;
-import io.selvedge.model.ClusterProfile;
-import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.IkeKey;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.wire.proto.ClusterAdmissionProto;
 import io.selvedge.wire.proto.ClusterCommunityProto;
 import io.selvedge.wire.proto.ClusterConnectorProto;
@@ -31,7 +31,7 @@ import java.util.TreeMap;
 final class ClusterSetCodec {
     private ClusterSetCodec() {}
 
-    static ClusterMembershipProto membership(ClusterMembership membership) {
+    static ClusterMembershipProto membership(ClusterSetMembership membership) {
         return ClusterMembershipProto.newBuilder()
                 .setHost(membership.host())
                 .setHostRoot(WireFields.string(membership.hostRoot().bytes()))
@@ -43,8 +43,8 @@ final class ClusterSetCodec {
                 .build();
     }
 
-    static Payload membership(ClusterMembershipProto proto) throws MalformedRecord {
-        return new ClusterMembership(
+    static Payload membership(ClusterMembershipProto proto) throws MalformedRecordException {
+        return new ClusterSetMembership(
                 WireFields.name("membership.host", proto.getHost()),
                 new RecordPublicKey(
                         WireFields.bytes("membership.host_root", proto.getHostRoot(), 32)),
@@ -55,7 +55,7 @@ final class ClusterSetCodec {
                 proto.getGeneration());
     }
 
-    static ClusterAdmissionProto admission(ClusterAdmission admission) {
+    static ClusterAdmissionProto admission(ClusterSetAdmission admission) {
         var proto =
                 ClusterAdmissionProto.newBuilder()
                         .setName(admission.name())
@@ -80,7 +80,7 @@ final class ClusterSetCodec {
         return proto.build();
     }
 
-    static Payload admission(ClusterAdmissionProto proto) throws MalformedRecord {
+    static Payload admission(ClusterAdmissionProto proto) throws MalformedRecordException {
         var root = new RecordPublicKey(WireFields.bytes("admission.root", proto.getRoot(), 32));
         var pods = WireFields.cidrs("admission.pod_cidrs", proto.getPodCidrsList());
         var reserved = WireFields.cidrs("admission.reserved_cidrs", proto.getReservedCidrsList());
@@ -105,7 +105,7 @@ final class ClusterSetCodec {
         return WireFields.checked(
                 "admission",
                 () ->
-                        new ClusterAdmission(
+                        new ClusterSetAdmission(
                                 proto.getName(),
                                 root,
                                 pods,
@@ -131,7 +131,7 @@ final class ClusterSetCodec {
     }
 
     private static SortedMap<Cidr, Cidr> pairs(String field, List<PrefixPairProto> protos)
-            throws MalformedRecord {
+            throws MalformedRecordException {
         var exposedByLocal = new TreeMap<Cidr, Cidr>();
         for (var pair : protos) {
             exposedByLocal.put(
@@ -141,7 +141,7 @@ final class ClusterSetCodec {
         return exposedByLocal;
     }
 
-    static ClusterProfileProto profile(ClusterProfile profile) {
+    static ClusterProfileProto profile(MemberClusterProfile profile) {
         var proto =
                 ClusterProfileProto.newBuilder()
                         .setZone(profile.zone())
@@ -167,7 +167,7 @@ final class ClusterSetCodec {
         return proto.build();
     }
 
-    static Payload profile(ClusterProfileProto proto) throws MalformedRecord {
+    static Payload profile(ClusterProfileProto proto) throws MalformedRecordException {
         var zone = WireFields.text("profile.zone", proto.getZone());
         var region = WireFields.text("profile.region", proto.getRegion());
         var trust = proto.getTrustList().stream().map(each -> WireFields.bytes(each)).toList();
@@ -185,12 +185,12 @@ final class ClusterSetCodec {
         return WireFields.checked(
                 "profile",
                 () ->
-                        new ClusterProfile(
+                        new MemberClusterProfile(
                                 zone, region, trust, connectors, members, proto.getLeft()));
     }
 
-    private static ClusterProfile.Connector connector(String field, ClusterConnectorProto proto)
-            throws MalformedRecord {
+    private static MemberClusterProfile.Connector connector(
+            String field, ClusterConnectorProto proto) throws MalformedRecordException {
         var key =
                 new RecordPublicKey(
                         WireFields.bytes(field + ".record_key", proto.getRecordKey(), 32));
@@ -200,7 +200,7 @@ final class ClusterSetCodec {
         return WireFields.checked(
                 field,
                 () ->
-                        new ClusterProfile.Connector(
+                        new MemberClusterProfile.Connector(
                                 proto.getName(),
                                 key,
                                 new IkeKey(WireFields.bytes(proto.getIkeKey())),
@@ -215,11 +215,11 @@ final class ClusterSetCodec {
                 .build();
     }
 
-    static Payload export(ExportedServiceProto proto) throws MalformedRecord {
+    static Payload export(ExportedServiceProto proto) throws MalformedRecordException {
         return new ExportedService(ServiceCodec.service(proto.getSpec()));
     }
 
-    static ClusterRoutesProto routes(ClusterRoutes routes) {
+    static ClusterRoutesProto routes(RemoteClusterRoutes routes) {
         var proto = ClusterRoutesProto.newBuilder();
         routes.clusters()
                 .forEach((cluster, route) ->
@@ -237,22 +237,22 @@ final class ClusterSetCodec {
         return proto.build();
     }
 
-    static Payload routes(ClusterRoutesProto proto) throws MalformedRecord {
-        var routes = new TreeMap<String, ClusterRoutes.Route>();
+    static Payload routes(ClusterRoutesProto proto) throws MalformedRecordException {
+        var routes = new TreeMap<String, RemoteClusterRoutes.Route>();
         for (var each : proto.getRoutesList()) {
             var state =
                     switch (each.getState()) {
-                        case 1 -> ClusterRoutes.State.DIRECT;
-                        case 2 -> ClusterRoutes.State.RELAYED;
-                        default -> ClusterRoutes.State.DOWN;
+                        case 1 -> RemoteClusterRoutes.State.DIRECT;
+                        case 2 -> RemoteClusterRoutes.State.RELAYED;
+                        default -> RemoteClusterRoutes.State.DOWN;
                     };
             routes.put(
                     WireFields.name("routes.cluster", each.getCluster()),
-                    new ClusterRoutes.Route(
+                    new RemoteClusterRoutes.Route(
                             state,
                             WireFields.text("routes.connector", each.getConnector()),
                             WireFields.count("routes.since", each.getSince())));
         }
-        return new ClusterRoutes(routes);
+        return new RemoteClusterRoutes(routes);
     }
 }

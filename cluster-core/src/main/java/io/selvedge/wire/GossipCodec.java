@@ -38,7 +38,7 @@ public final class GossipCodec {
 
     /** Returns the encoded size of a message in bytes, without encoding it. */
     public static int size(GossipMessage message) {
-        return GossipSize.of(message);
+        return EncodedMessageSize.of(message);
     }
 
     /**
@@ -49,13 +49,13 @@ public final class GossipCodec {
         return message.size() > 0 && message.toArray()[0] >> 3 == GossipProto.SUMMARY_FIELD_NUMBER;
     }
 
-    public static GossipMessage decode(Bytes bytes) throws MalformedRecord {
+    public static GossipMessage decode(Bytes bytes) throws MalformedRecordException {
         try {
             var proto = GossipProto.parseFrom(bytes.toArray());
             return switch (proto.getMessageCase()) {
                 case SUMMARY -> summary(proto.getSummary());
                 case AGREED ->
-                        new GossipMessage.Agreed(
+                        new GossipMessage.SummaryMatched(
                                 hash("agreed.digest", proto.getAgreed().getDigest()));
                 case INTERESTS -> interests(proto.getInterests());
                 case BUCKETS -> buckets(proto.getBuckets());
@@ -67,11 +67,12 @@ public final class GossipCodec {
                                         .map(WireFields::bytes)
                                         .toList());
                 case PULL -> pull(proto.getPull());
-                case DETOUR -> new GossipMessage.Detour();
-                case MESSAGE_NOT_SET -> throw new MalformedRecord("gossip", "unknown message type");
+                case DETOUR -> new GossipMessage.RelayFallbackNotice();
+                case MESSAGE_NOT_SET ->
+                        throw new MalformedRecordException("gossip", "unknown message type");
             };
         } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecord("gossip", String.valueOf(notProtobuf.getMessage()));
+            throw new MalformedRecordException("gossip", String.valueOf(notProtobuf.getMessage()));
         }
     }
 
@@ -85,7 +86,7 @@ public final class GossipCodec {
                         .toByteArray());
     }
 
-    public static Datagram decodeDatagram(Bytes bytes) throws MalformedRecord {
+    public static Datagram decodeDatagram(Bytes bytes) throws MalformedRecordException {
         try {
             var proto = DatagramProto.parseFrom(bytes.toArray());
             return new Datagram(
@@ -94,7 +95,8 @@ public final class GossipCodec {
                             "datagram.signature", proto.getSignature(), RecordCodec.SIGNATURE_SIZE),
                     WireFields.bytes(proto.getBody()));
         } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecord("datagram", String.valueOf(notProtobuf.getMessage()));
+            throw new MalformedRecordException(
+                    "datagram", String.valueOf(notProtobuf.getMessage()));
         }
     }
 
@@ -102,14 +104,14 @@ public final class GossipCodec {
         var proto = GossipProto.newBuilder();
         return switch (message) {
             case GossipMessage.Summary summary -> proto.setSummary(summary(summary)).build();
-            case GossipMessage.Agreed(var digest) ->
+            case GossipMessage.SummaryMatched(var digest) ->
                     proto.setAgreed(AgreedProto.newBuilder().setDigest(WireFields.string(digest)))
                             .build();
-            case GossipMessage.Interests interests ->
+            case GossipMessage.ReplicatedScopeList interests ->
                     proto.setInterests(interests(interests)).build();
-            case GossipMessage.Buckets buckets -> proto.setBuckets(buckets(buckets)).build();
-            case GossipMessage.Digests digests -> proto.setDigests(digests(digests)).build();
-            case GossipMessage.Listing listing -> proto.setListing(listing(listing)).build();
+            case GossipMessage.BucketDigests buckets -> proto.setBuckets(buckets(buckets)).build();
+            case GossipMessage.ScopeDigests digests -> proto.setDigests(digests(digests)).build();
+            case GossipMessage.VersionListing listing -> proto.setListing(listing(listing)).build();
             case GossipMessage.Push(var records) ->
                     proto.setPush(
                                     PushProto.newBuilder()
@@ -118,7 +120,7 @@ public final class GossipCodec {
                                                             .map(WireFields::string)
                                                             .toList()))
                             .build();
-            case GossipMessage.Detour _ ->
+            case GossipMessage.RelayFallbackNotice _ ->
                     proto.setDetour(DetourProto.getDefaultInstance()).build();
             case GossipMessage.Pull(var scope, var slots) ->
                     proto.setPull(
@@ -140,7 +142,7 @@ public final class GossipCodec {
                 .build();
     }
 
-    private static GossipMessage summary(SummaryProto proto) throws MalformedRecord {
+    private static GossipMessage summary(SummaryProto proto) throws MalformedRecordException {
         var known = bound("summary.known", proto.getKnown(), GossipMessage.SHORT_SIZE);
         return new GossipMessage.Summary(
                 WireFields.bytes(
@@ -149,7 +151,7 @@ public final class GossipCodec {
                 hash("summary.digest", proto.getDigest()));
     }
 
-    private static InterestsProto interests(GossipMessage.Interests interests) {
+    private static InterestsProto interests(GossipMessage.ReplicatedScopeList interests) {
         return InterestsProto.newBuilder()
                 .setAll(interests.all())
                 .setWhole(WireFields.string(interests.whole()))
@@ -159,8 +161,8 @@ public final class GossipCodec {
                 .build();
     }
 
-    private static GossipMessage interests(InterestsProto proto) throws MalformedRecord {
-        return new GossipMessage.Interests(
+    private static GossipMessage interests(InterestsProto proto) throws MalformedRecordException {
+        return new GossipMessage.ReplicatedScopeList(
                 proto.getAll(),
                 WireFields.bytes("interests.whole", proto.getWhole(), GossipMessage.SHORT_SIZE),
                 bound("interests.after", proto.getAfter(), GossipMessage.SHORT_SIZE),
@@ -168,7 +170,7 @@ public final class GossipCodec {
                 packed("interests.hashes", proto.getHashes()));
     }
 
-    private static BucketsProto buckets(GossipMessage.Buckets buckets) {
+    private static BucketsProto buckets(GossipMessage.BucketDigests buckets) {
         var scope = buckets.scope();
         return BucketsProto.newBuilder()
                 .setScope(scope == null ? "" : scope.toString())
@@ -178,13 +180,13 @@ public final class GossipCodec {
                 .build();
     }
 
-    private static GossipMessage buckets(BucketsProto proto) throws MalformedRecord {
+    private static GossipMessage buckets(BucketsProto proto) throws MalformedRecordException {
         int bits =
                 WireFields.number(
-                        "buckets.bits", proto.getBits(), 0, GossipMessage.Buckets.BITS_MAX);
+                        "buckets.bits", proto.getBits(), 0, GossipMessage.BucketDigests.BITS_MAX);
         var digests = packed("buckets.digests", proto.getDigests());
         int last = (1 << bits) - digests.size() / GossipMessage.SHORT_SIZE;
-        return new GossipMessage.Buckets(
+        return new GossipMessage.BucketDigests(
                 proto.getScope().isEmpty()
                         ? null
                         : WireFields.scope("buckets.scope", proto.getScope()),
@@ -193,7 +195,7 @@ public final class GossipCodec {
                 digests);
     }
 
-    private static DigestsProto digests(GossipMessage.Digests digests) {
+    private static DigestsProto digests(GossipMessage.ScopeDigests digests) {
         var proto =
                 DigestsProto.newBuilder()
                         .setAfter(bound(digests.after()))
@@ -207,21 +209,21 @@ public final class GossipCodec {
         return proto.build();
     }
 
-    private static GossipMessage digests(DigestsProto proto) throws MalformedRecord {
-        return new GossipMessage.Digests(
+    private static GossipMessage digests(DigestsProto proto) throws MalformedRecordException {
+        return new GossipMessage.ScopeDigests(
                 bound("digests.after", proto.getAfter(), GossipMessage.SHORT_SIZE),
                 bound("digests.up_to", proto.getUpTo(), GossipMessage.SHORT_SIZE),
                 WireFields.list("digests.scopes", proto.getScopesList(), GossipCodec::scopeDigest));
     }
 
     private static GossipMessage.ScopeDigest scopeDigest(String field, ScopeDigestProto proto)
-            throws MalformedRecord {
+            throws MalformedRecordException {
         return new GossipMessage.ScopeDigest(
                 WireFields.scope(field + ".scope", proto.getScope()),
                 hash(field + ".digest", proto.getDigest()));
     }
 
-    private static ListingProto listing(GossipMessage.Listing listing) {
+    private static ListingProto listing(GossipMessage.VersionListing listing) {
         var proto =
                 ListingProto.newBuilder()
                         .setScope(listing.scope().toString())
@@ -238,8 +240,8 @@ public final class GossipCodec {
         return proto.build();
     }
 
-    private static GossipMessage listing(ListingProto proto) throws MalformedRecord {
-        return new GossipMessage.Listing(
+    private static GossipMessage listing(ListingProto proto) throws MalformedRecordException {
+        return new GossipMessage.VersionListing(
                 WireFields.scope("listing.scope", proto.getScope()),
                 bound("listing.after", proto.getAfter(), GossipMessage.HASH_SIZE),
                 bound("listing.up_to", proto.getUpTo(), GossipMessage.HASH_SIZE),
@@ -247,7 +249,7 @@ public final class GossipCodec {
     }
 
     private static GossipMessage.ListedRecord listed(String field, ListedRecordProto proto)
-            throws MalformedRecord {
+            throws MalformedRecordException {
         return new GossipMessage.ListedRecord(
                 hash(field + ".slot", proto.getSlot()),
                 new RecordVersion(
@@ -256,19 +258,19 @@ public final class GossipCodec {
                 hash(field + ".hash", proto.getHash()));
     }
 
-    private static GossipMessage pull(PullProto proto) throws MalformedRecord {
+    private static GossipMessage pull(PullProto proto) throws MalformedRecordException {
         return new GossipMessage.Pull(
                 WireFields.scope("pull.scope", proto.getScope()),
                 WireFields.list("pull.slots", proto.getSlotsList(), GossipCodec::hash));
     }
 
-    private static Bytes hash(String field, ByteString value) throws MalformedRecord {
+    private static Bytes hash(String field, ByteString value) throws MalformedRecordException {
         return WireFields.bytes(field, value, GossipMessage.HASH_SIZE);
     }
 
-    private static Bytes packed(String field, ByteString value) throws MalformedRecord {
+    private static Bytes packed(String field, ByteString value) throws MalformedRecordException {
         if (value.size() % GossipMessage.SHORT_SIZE != 0) {
-            throw new MalformedRecord(
+            throw new MalformedRecordException(
                     field, "has an invalid length of %d bytes".formatted(value.size()));
         }
         return WireFields.bytes(value);
@@ -279,7 +281,7 @@ public final class GossipCodec {
     }
 
     private static @Nullable Bytes bound(String field, ByteString value, int size)
-            throws MalformedRecord {
+            throws MalformedRecordException {
         return value.isEmpty() ? null : WireFields.bytes(field, value, size);
     }
 }

@@ -35,7 +35,7 @@ public sealed interface GossipMessage {
     record Summary(Bytes interests, Bytes known, Bytes digest) implements GossipMessage {}
 
     /** Confirms that the digest in a received summary matches the sender's own digest. */
-    record Agreed(Bytes digest) implements GossipMessage {}
+    record SummaryMatched(Bytes digest) implements GossipMessage {}
 
     /**
      * Announces the scopes that the sender replicates within a range of scope hashes.
@@ -45,7 +45,7 @@ public sealed interface GossipMessage {
      * @param after the lower bound of the range; {@value #SHORT_SIZE} bytes, like {@code upTo}
      * @param hashes the scope hashes, {@value #SHORT_SIZE} bytes each
      */
-    record Interests(
+    record ReplicatedScopeList(
             boolean all, Bytes whole, @Nullable Bytes after, @Nullable Bytes upTo, Bytes hashes)
             implements GossipMessage {}
 
@@ -58,7 +58,7 @@ public sealed interface GossipMessage {
      * @param first the index of the bucket that the first digest belongs to
      * @param digests the digests of consecutive buckets, {@value #SHORT_SIZE} bytes each
      */
-    record Buckets(@Nullable Scope scope, int bits, int first, Bytes digests)
+    record BucketDigests(@Nullable Scope scope, int bits, int first, Bytes digests)
             implements GossipMessage {
         /** The maximum number of hash bits that select a bucket. */
         public static final int BITS_MAX = 10;
@@ -70,9 +70,9 @@ public sealed interface GossipMessage {
      *
      * @param after the lower bound of the range; {@value #SHORT_SIZE} bytes, like {@code upTo}
      */
-    record Digests(@Nullable Bytes after, @Nullable Bytes upTo, List<ScopeDigest> scopes)
+    record ScopeDigests(@Nullable Bytes after, @Nullable Bytes upTo, List<ScopeDigest> scopes)
             implements GossipMessage {
-        public Digests {
+        public ScopeDigests {
             scopes = List.copyOf(scopes);
         }
     }
@@ -84,10 +84,10 @@ public sealed interface GossipMessage {
      * Lists the versions of all the sender's records in one scope, within a range of record
      * identifiers (slot hashes).
      */
-    record Listing(
+    record VersionListing(
             Scope scope, @Nullable Bytes after, @Nullable Bytes upTo, List<ListedRecord> records)
             implements GossipMessage {
-        public Listing {
+        public VersionListing {
             records = List.copyOf(records);
         }
     }
@@ -119,5 +119,5 @@ public sealed interface GossipMessage {
      * Notifies the receiver that the sender has stopped using their direct path, because the
      * receiver may not have detected the failure yet.
      */
-    record Detour() implements GossipMessage {}
+    record RelayFallbackNotice() implements GossipMessage {}
 }

@@ -81,7 +81,7 @@ final class NetworkPolicyCodec {
      * Decodes a policy. If its tier or a requirement of its subject is unknown, it applies in the
      * first tier or to more pods, and none of its rules accepts a connection.
      */
-    static NetworkPolicy policy(NetworkPolicyProto proto) throws MalformedRecord {
+    static NetworkPolicy policy(NetworkPolicyProto proto) throws MalformedRecordException {
         var knownTier = valueOf(TIERS, proto.getTier());
         var tier = knownTier == null ? Tier.ADMIN : knownTier;
         var unknown = knownTier == null ? "tier" : isKnown(proto.getSubject()) ? null : "subject";
@@ -115,13 +115,13 @@ final class NetworkPolicyCodec {
     }
 
     private static List<Rule> rules(PolicyRulesProto proto, Tier tier, @Nullable String unknown)
-            throws MalformedRecord {
+            throws MalformedRecordException {
         return WireFields.list(
                 "policy.rules", proto.getRulesList(), (_, rule) -> rule(rule, tier, unknown));
     }
 
     private static Rule rule(PolicyRuleProto proto, Tier tier, @Nullable String unknown)
-            throws MalformedRecord {
+            throws MalformedRecordException {
         var action = valueOf(ACTIONS, proto.getAction());
         if (action == null) {
             // A NetworkPolicy denies a connection by not accepting it.
@@ -160,7 +160,7 @@ final class NetworkPolicyCodec {
         return proto.build();
     }
 
-    private static Peer peer(PolicyPeerProto proto) throws MalformedRecord {
+    private static Peer peer(PolicyPeerProto proto) throws MalformedRecordException {
         return switch (proto.getKindCase()) {
             case PODS ->
                     isKnown(proto.getPods())

@@ -9,26 +9,26 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.CloudToEdgePolicy;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterMembership;
-import io.selvedge.model.ClusterProfile;
-import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.ExportedEdge;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalServicePods;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.PodAddresses;
-import io.selvedge.model.PolicyBucket;
-import io.selvedge.model.PolicyIndex;
+import io.selvedge.model.PolicySnapshotBucket;
+import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.RemoteEdgeTunnels;
 import io.selvedge.model.Role;
 import io.selvedge.model.ServiceSpec;
@@ -86,19 +86,19 @@ final class PayloadCodec {
                     case Payload.TrustBundle bundle -> TrustCodec.bundle(bundle);
                     case Payload.Roster roster -> TrustCodec.roster(roster);
                     case ServiceSpec service -> ServiceCodec.service(service);
-                    case LocalPods pods -> ServiceCodec.pods(pods);
+                    case LocalServicePods pods -> ServiceCodec.pods(pods);
                     case PeerLatencies latencies -> ServiceCodec.latencies(latencies);
                     case ActiveConnectors activeConnectors -> activeConnectors(activeConnectors);
                     case NatMapping mapping -> mapping(mapping);
-                    case ClusterMembership membership -> ClusterSetCodec.membership(membership);
-                    case ClusterAdmission admission -> ClusterSetCodec.admission(admission);
-                    case ClusterProfile profile -> ClusterSetCodec.profile(profile);
+                    case ClusterSetMembership membership -> ClusterSetCodec.membership(membership);
+                    case ClusterSetAdmission admission -> ClusterSetCodec.admission(admission);
+                    case MemberClusterProfile profile -> ClusterSetCodec.profile(profile);
                     case ExportedService export -> ClusterSetCodec.export(export);
-                    case ClusterRoutes routes -> ClusterSetCodec.routes(routes);
+                    case RemoteClusterRoutes routes -> ClusterSetCodec.routes(routes);
                     case ExportedEdge edge -> RemoteEdgeCodec.edge(edge);
                     case RemoteEdgeTunnels tunnels -> RemoteEdgeCodec.tunnels(tunnels);
-                    case PolicyIndex index -> PolicyCodec.index(index);
-                    case PolicyBucket bucket -> PolicyCodec.bucket(bucket);
+                    case PolicySnapshotIndex index -> PolicyCodec.index(index);
+                    case PolicySnapshotBucket bucket -> PolicyCodec.bucket(bucket);
                     case NodePods pods -> PolicyCodec.nodePods(pods);
                     case PodAddresses addresses -> PolicyCodec.addresses(addresses);
                 };
@@ -106,7 +106,7 @@ final class PayloadCodec {
     }
 
     static @Nullable Payload decode(RecordType type, byte[] bytes)
-            throws InvalidProtocolBufferException, MalformedRecord {
+            throws InvalidProtocolBufferException, MalformedRecordException {
         return switch (type.number()) {
             case 1 -> settings(FabricSettingsProto.parseFrom(bytes));
             case 2 -> grant(NodeGrantProto.parseFrom(bytes));
@@ -174,7 +174,7 @@ final class PayloadCodec {
         return proto.build();
     }
 
-    private static Payload settings(FabricSettingsProto proto) throws MalformedRecord {
+    private static Payload settings(FabricSettingsProto proto) throws MalformedRecordException {
 
         return new Payload.FabricSettings(
                 WireFields.name("settings.cluster", proto.getCluster()),
@@ -199,7 +199,7 @@ final class PayloadCodec {
                 dns(proto));
     }
 
-    private static FabricDns dns(FabricSettingsProto proto) throws MalformedRecord {
+    private static FabricDns dns(FabricSettingsProto proto) throws MalformedRecordException {
         var forwards = new TreeMap<String, List<String>>();
         proto.getDnsForwardsList()
                 .forEach(each -> forwards.put(each.getZone(), each.getServersList()));
@@ -208,12 +208,12 @@ final class PayloadCodec {
                 () -> new FabricDns(forwards, proto.getKubeDnsNotRedirected()));
     }
 
-    private static CloudNetwork cloud(FabricSettingsProto proto) throws MalformedRecord {
+    private static CloudNetwork cloud(FabricSettingsProto proto) throws MalformedRecordException {
         var pairs = WireFields.addresses("settings.cloud_hosts", proto.getCloudHostsList());
         var hosts = new TreeMap<IpAddress, IpAddress>();
         for (int i = 0; i < pairs.size(); i += 2) {
             if (i + 1 == pairs.size() || pairs.get(i).isV6() != pairs.get(i + 1).isV6()) {
-                throw new MalformedRecord(
+                throw new MalformedRecordException(
                         "settings.cloud_hosts", "has no gateway for " + pairs.get(i));
             }
             hosts.put(pairs.get(i), pairs.get(i + 1));
@@ -240,7 +240,7 @@ final class PayloadCodec {
     }
 
     private static SortedMap<Subject, List<IpAddress>> connectors(List<ConnectorProto> protos)
-            throws MalformedRecord {
+            throws MalformedRecordException {
         var connectors = new TreeMap<Subject, List<IpAddress>>();
         for (var proto : protos) {
             var node = WireFields.subject("settings.connectors.subject", proto.getSubject());
@@ -248,7 +248,8 @@ final class PayloadCodec {
                     WireFields.addresses(
                             "settings.connectors.public_addresses", proto.getPublicAddressesList());
             if (connectors.put(node, addresses) != null) {
-                throw new MalformedRecord("settings.connectors", "lists " + node + " twice");
+                throw new MalformedRecordException(
+                        "settings.connectors", "lists " + node + " twice");
             }
         }
         return connectors;
@@ -275,7 +276,7 @@ final class PayloadCodec {
                 .build();
     }
 
-    private static Payload grant(NodeGrantProto proto) throws MalformedRecord {
+    private static Payload grant(NodeGrantProto proto) throws MalformedRecordException {
         return new Payload.NodeGrant(
                 WireFields.name("grant.name", proto.getName()),
                 roles(proto.getRolesList()),
@@ -300,7 +301,7 @@ final class PayloadCodec {
                 WireFields.number("grant.public_port", proto.getPublicPort(), 0, 65_535));
     }
 
-    private static Bytes possession(NodeGrantProto proto) throws MalformedRecord {
+    private static Bytes possession(NodeGrantProto proto) throws MalformedRecordException {
         WireFields.number(
                 "grant.possession",
                 proto.getPossession().size(),
@@ -330,7 +331,7 @@ final class PayloadCodec {
                 .build();
     }
 
-    private static Payload community(CommunityProto proto) throws MalformedRecord {
+    private static Payload community(CommunityProto proto) throws MalformedRecordException {
         return new Payload.Community(
                 WireFields.name("community.name", proto.getName()),
                 WireFields.set("community.members", proto.getMembersList(), WireFields::subject));
@@ -344,7 +345,7 @@ final class PayloadCodec {
                 .build();
     }
 
-    private static Payload endpoint(EndpointProto proto) throws MalformedRecord {
+    private static Payload endpoint(EndpointProto proto) throws MalformedRecordException {
         var addresses = WireFields.addresses("endpoint.addresses", proto.getAddressesList());
         int port = WireFields.number("endpoint.port", proto.getPort(), 1, 0xffff);
         int capability =
@@ -362,7 +363,7 @@ final class PayloadCodec {
                 .build();
     }
 
-    private static Payload observation(ObservationProto proto) throws MalformedRecord {
+    private static Payload observation(ObservationProto proto) throws MalformedRecordException {
         return new Payload.Observation(
                 WireFields.address("observation.address", proto.getAddress()),
                 WireFields.number("observation.port", proto.getPort(), 1, 0xffff),
@@ -376,7 +377,8 @@ final class PayloadCodec {
                 .build();
     }
 
-    private static Payload activeConnectors(ActiveConnectorsProto proto) throws MalformedRecord {
+    private static Payload activeConnectors(ActiveConnectorsProto proto)
+            throws MalformedRecordException {
         var connectors =
                 WireFields.list(
                         "active.connectors", proto.getConnectorsList(), WireFields::subject);
@@ -391,7 +393,7 @@ final class PayloadCodec {
                 .build();
     }
 
-    static NatMapping mapping(NatMappingProto proto) throws MalformedRecord {
+    static NatMapping mapping(NatMappingProto proto) throws MalformedRecordException {
         return new NatMapping(
                 WireFields.address("mapping.address", proto.getAddress()),
                 WireFields.number("mapping.port", proto.getPort(), 1, 0xffff),

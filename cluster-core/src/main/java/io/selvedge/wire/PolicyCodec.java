@@ -8,8 +8,8 @@ import io.selvedge.model.NodePods;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PodIdentity;
-import io.selvedge.model.PolicyBucket;
-import io.selvedge.model.PolicyIndex;
+import io.selvedge.model.PolicySnapshotBucket;
+import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.wire.proto.NamedPortProto;
 import io.selvedge.wire.proto.NamespaceProto;
 import io.selvedge.wire.proto.NodePodsProto;
@@ -35,7 +35,7 @@ public final class PolicyCodec {
     private PolicyCodec() {}
 
     /** Encodes the content of a bucket. Empty content has an empty encoding. */
-    public static byte[] encode(PolicyBucket.Content content) {
+    public static byte[] encode(PolicySnapshotBucket.Content content) {
         var proto = PolicyContentProto.newBuilder();
         new TreeMap<>(content.policies())
                 .values()
@@ -51,12 +51,14 @@ public final class PolicyCodec {
     }
 
     /** Decodes the concatenated data of a bucket's parts. */
-    public static PolicyBucket.Content decode(byte[] content) throws MalformedRecord {
+    public static PolicySnapshotBucket.Content decode(byte[] content)
+            throws MalformedRecordException {
         PolicyContentProto proto;
         try {
             proto = PolicyContentProto.parseFrom(content);
         } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecord("bucket.data", String.valueOf(notProtobuf.getMessage()));
+            throw new MalformedRecordException(
+                    "bucket.data", String.valueOf(notProtobuf.getMessage()));
         }
         var policies = new HashMap<String, NetworkPolicy>();
         for (var each : proto.getPoliciesList()) {
@@ -70,7 +72,7 @@ public final class PolicyCodec {
                     Collections.unmodifiableSortedMap(
                             labels("namespace.labels", each.getLabelsList())));
         }
-        return new PolicyBucket.Content(policies, namespaces, pods(proto.getPodsList()));
+        return new PolicySnapshotBucket.Content(policies, namespaces, pods(proto.getPodsList()));
     }
 
     /** Returns an upper bound of the bytes that a pod adds to a record. */
@@ -88,12 +90,12 @@ public final class PolicyCodec {
         var single = new PodAddresses(List.of(entry));
         try {
             return single.equals(RecordCodec.payload(single.type(), RecordCodec.payload(single)));
-        } catch (MalformedRecord malformed) {
+        } catch (MalformedRecordException malformed) {
             return false;
         }
     }
 
-    static PolicyIndexProto index(PolicyIndex index) {
+    static PolicyIndexProto index(PolicySnapshotIndex index) {
         var proto =
                 PolicyIndexProto.newBuilder()
                         .setEnabled(index.enabled())
@@ -109,26 +111,28 @@ public final class PolicyCodec {
         return proto.build();
     }
 
-    static Payload index(PolicyIndexProto proto) throws MalformedRecord {
-        var buckets = new TreeMap<Integer, PolicyIndex.Entry>();
+    static Payload index(PolicyIndexProto proto) throws MalformedRecordException {
+        var buckets = new TreeMap<Integer, PolicySnapshotIndex.Entry>();
         for (var each : proto.getBucketsList()) {
             int bucket =
-                    WireFields.number("index.bucket", each.getBucket(), 0, PolicyBucket.COUNT - 1);
+                    WireFields.number(
+                            "index.bucket", each.getBucket(), 0, PolicySnapshotBucket.COUNT - 1);
             int parts = WireFields.number("index.parts", each.getParts(), 1, 0xffff);
             var digest =
-                    WireFields.bytes("index.digest", each.getDigest(), PolicyIndex.DIGEST_SIZE);
-            if (buckets.put(bucket, new PolicyIndex.Entry(parts, digest)) != null) {
-                throw new MalformedRecord("index.buckets", "lists " + bucket + " twice");
+                    WireFields.bytes(
+                            "index.digest", each.getDigest(), PolicySnapshotIndex.DIGEST_SIZE);
+            if (buckets.put(bucket, new PolicySnapshotIndex.Entry(parts, digest)) != null) {
+                throw new MalformedRecordException("index.buckets", "lists " + bucket + " twice");
             }
         }
-        return new PolicyIndex(
+        return new PolicySnapshotIndex(
                 proto.getEnabled(),
                 proto.getListsAllPods(),
                 WireFields.count("index.published_at", proto.getPublishedAt()),
                 buckets);
     }
 
-    static PolicyBucketProto bucket(PolicyBucket bucket) {
+    static PolicyBucketProto bucket(PolicySnapshotBucket bucket) {
         return PolicyBucketProto.newBuilder()
                 .setBucket(bucket.bucket())
                 .setPart(bucket.part())
@@ -136,9 +140,10 @@ public final class PolicyCodec {
                 .build();
     }
 
-    static Payload bucket(PolicyBucketProto proto) throws MalformedRecord {
-        return new PolicyBucket(
-                WireFields.number("bucket.bucket", proto.getBucket(), 0, PolicyBucket.COUNT - 1),
+    static Payload bucket(PolicyBucketProto proto) throws MalformedRecordException {
+        return new PolicySnapshotBucket(
+                WireFields.number(
+                        "bucket.bucket", proto.getBucket(), 0, PolicySnapshotBucket.COUNT - 1),
                 WireFields.number("bucket.part", proto.getPart(), 0, 0xffff),
                 WireFields.bytes(proto.getData()));
     }
@@ -151,7 +156,7 @@ public final class PolicyCodec {
                 .build();
     }
 
-    static Payload nodePods(NodePodsProto proto) throws MalformedRecord {
+    static Payload nodePods(NodePodsProto proto) throws MalformedRecordException {
         return new NodePods(
                 pods(proto.getPodsList()),
                 WireFields.number("pods.part", proto.getPart(), 0, NodePods.MAX_PARTS - 1),
@@ -167,7 +172,7 @@ public final class PolicyCodec {
                 .build();
     }
 
-    static Payload addresses(PodAddressesProto proto) throws MalformedRecord {
+    static Payload addresses(PodAddressesProto proto) throws MalformedRecordException {
         var entries = new ArrayList<PodAddresses.Entry>();
         for (var each : proto.getEntriesList()) {
             entries.add(
@@ -209,7 +214,7 @@ public final class PolicyCodec {
     }
 
     private static SortedMap<String, PodIdentity> pods(List<PodIdentityProto> protos)
-            throws MalformedRecord {
+            throws MalformedRecordException {
         var pods = new TreeMap<String, PodIdentity>();
         for (var proto : protos) {
             var ports = new ArrayList<PodIdentity.NamedPort>();
@@ -240,9 +245,9 @@ public final class PolicyCodec {
     }
 
     private static SortedMap<String, String> labels(String field, List<String> pairs)
-            throws MalformedRecord {
+            throws MalformedRecordException {
         if (pairs.size() % 2 != 0) {
-            throw new MalformedRecord(field, "has a label without a value");
+            throw new MalformedRecordException(field, "has a label without a value");
         }
         var labels = new TreeMap<String, String>();
         for (int i = 0; i < pairs.size(); i += 2) {

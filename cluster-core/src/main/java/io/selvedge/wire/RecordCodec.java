@@ -33,7 +33,7 @@ public final class RecordCodec {
      *
      * @param body the signed bytes, exactly as they were received
      */
-    public record Parts(RecordHeader header, Bytes payload, Bytes body, Bytes signature) {}
+    public record ParsedFields(RecordHeader header, Bytes payload, Bytes body, Bytes signature) {}
 
     /** Encodes a header and payload as the record body, which is the input to the signature. */
     public static Bytes body(RecordHeader header, Bytes payload) {
@@ -66,12 +66,12 @@ public final class RecordCodec {
     /**
      * Parses an encoded record without verifying its signature.
      *
-     * @throws MalformedRecord if the record is larger than {@link #RECORD_SIZE_MAX} or has an
-     *     invalid field
+     * @throws MalformedRecordException if the record is larger than {@link #RECORD_SIZE_MAX} or has
+     *     an invalid field
      */
-    public static Parts parse(Bytes record) throws MalformedRecord {
+    public static ParsedFields parse(Bytes record) throws MalformedRecordException {
         if (record.size() > RECORD_SIZE_MAX) {
-            throw new MalformedRecord(
+            throw new MalformedRecordException(
                     "record",
                     "has %d bytes; the limit is %d".formatted(record.size(), RECORD_SIZE_MAX));
         }
@@ -79,13 +79,13 @@ public final class RecordCodec {
             var signed = SignedRecordProto.parseFrom(record.toArray());
             var signature = WireFields.bytes("signature", signed.getSignature(), SIGNATURE_SIZE);
             var body = RecordBodyProto.parseFrom(signed.getBody());
-            return new Parts(
+            return new ParsedFields(
                     header(body.getHeader()),
                     WireFields.bytes(body.getPayload()),
                     WireFields.bytes(signed.getBody()),
                     signature);
         } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecord("record", String.valueOf(notProtobuf.getMessage()));
+            throw new MalformedRecordException("record", String.valueOf(notProtobuf.getMessage()));
         }
     }
 
@@ -94,11 +94,12 @@ public final class RecordCodec {
     }
 
     /** Decodes a payload. Returns null if the record type is unknown to this version. */
-    public static @Nullable Payload payload(RecordType type, Bytes payload) throws MalformedRecord {
+    public static @Nullable Payload payload(RecordType type, Bytes payload)
+            throws MalformedRecordException {
         try {
             return PayloadCodec.decode(type, payload.toArray());
         } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecord("payload", String.valueOf(notProtobuf.getMessage()));
+            throw new MalformedRecordException("payload", String.valueOf(notProtobuf.getMessage()));
         }
     }
 
@@ -106,16 +107,17 @@ public final class RecordCodec {
      * Decodes the payload inside a record body. Returns null if the record type is unknown to this
      * version.
      */
-    public static @Nullable Payload payloadOf(RecordType type, Bytes body) throws MalformedRecord {
+    public static @Nullable Payload payloadOf(RecordType type, Bytes body)
+            throws MalformedRecordException {
         try {
             return PayloadCodec.decode(
                     type, RecordBodyProto.parseFrom(body.toArray()).getPayload().toByteArray());
         } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecord("payload", String.valueOf(notProtobuf.getMessage()));
+            throw new MalformedRecordException("payload", String.valueOf(notProtobuf.getMessage()));
         }
     }
 
-    private static RecordHeader header(HeaderProto header) throws MalformedRecord {
+    private static RecordHeader header(HeaderProto header) throws MalformedRecordException {
         int type = WireFields.number("header.type", header.getType(), 1, Integer.MAX_VALUE);
         var writer = WireFields.bytes("header.writer", header.getWriter(), 32);
         return new RecordHeader(

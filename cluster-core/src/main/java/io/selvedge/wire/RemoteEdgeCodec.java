@@ -29,7 +29,7 @@ final class RemoteEdgeCodec {
         return proto.build();
     }
 
-    static Payload edge(ExportedEdgeProto proto) throws MalformedRecord {
+    static Payload edge(ExportedEdgeProto proto) throws MalformedRecordException {
         var name = WireFields.name("edge.name", proto.getName());
         var addresses =
                 WireFields.addresses("edge.public_addresses", proto.getPublicAddressesList());
@@ -53,7 +53,7 @@ final class RemoteEdgeCodec {
                 .build();
     }
 
-    static Payload tunnels(RemoteEdgeTunnelsProto proto) throws MalformedRecord {
+    static Payload tunnels(RemoteEdgeTunnelsProto proto) throws MalformedRecordException {
         return new RemoteEdgeTunnels(
                 WireFields.set("tunnels.direct", proto.getDirectList(), WireFields::subject));
     }

@@ -29,7 +29,7 @@ import java.util.Objects;
 /** Encodes and decodes reports in the format used on disk and on the wire. */
 public final class ReportCodec {
     // The wire number of a constant is its ordinal plus 1, so new constants must be appended.
-    private static final List<Report.Stage> STAGES = List.of(Report.Stage.values());
+    private static final List<Report.TunnelStage> STAGES = List.of(Report.TunnelStage.values());
     private static final List<Report.PathKind> PATHS = List.of(Report.PathKind.values());
     private static final List<Report.Gap.LossCause> GAP_REASONS =
             List.of(Report.Gap.LossCause.values());
@@ -48,7 +48,7 @@ public final class ReportCodec {
      * Decodes a report. A type unknown to this version becomes {@link Report.Unknown}, which is
      * forwarded unchanged.
      */
-    public static TimestampedReport decode(Bytes bytes) throws MalformedRecord {
+    public static TimestampedReport decode(Bytes bytes) throws MalformedRecordException {
         try {
             var proto = TimestampedReportProto.parseFrom(bytes.toArray());
             return new TimestampedReport(
@@ -56,7 +56,8 @@ public final class ReportCodec {
                     hlc("reported.hlc", proto.getHlc()),
                     report(proto, bytes));
         } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecord("reported", String.valueOf(notProtobuf.getMessage()));
+            throw new MalformedRecordException(
+                    "reported", String.valueOf(notProtobuf.getMessage()));
         }
     }
 
@@ -124,7 +125,8 @@ public final class ReportCodec {
         return proto.build();
     }
 
-    private static Report report(TimestampedReportProto proto, Bytes raw) throws MalformedRecord {
+    private static Report report(TimestampedReportProto proto, Bytes raw)
+            throws MalformedRecordException {
         return switch (proto.getReportCase()) {
             case STARTED -> new Report.Started(cause(proto.getStarted().getCause()));
             case PLAN_CHANGED -> planChanged(proto.getPlanChanged());
@@ -139,7 +141,7 @@ public final class ReportCodec {
         };
     }
 
-    private static Report planChanged(PlanChangedProto proto) throws MalformedRecord {
+    private static Report planChanged(PlanChangedProto proto) throws MalformedRecordException {
         return new Report.PlanChanged(
                 WireFields.number("added", proto.getAdded(), 0, Integer.MAX_VALUE),
                 WireFields.number("removed", proto.getRemoved(), 0, Integer.MAX_VALUE),
@@ -150,7 +152,7 @@ public final class ReportCodec {
      * Decodes a tunnel report. A stage or path from a newer version yields {@link Report.Unknown},
      * so that it is not mistaken for a known value.
      */
-    private static Report tunnel(TunnelProto proto, Bytes raw) throws MalformedRecord {
+    private static Report tunnel(TunnelProto proto, Bytes raw) throws MalformedRecordException {
         boolean known =
                 WireFields.number("stage", proto.getStage(), 1, Integer.MAX_VALUE) <= STAGES.size()
                         && WireFields.number("path_kind", proto.getPathKind(), 1, Integer.MAX_VALUE)
@@ -164,7 +166,7 @@ public final class ReportCodec {
                 : new Report.Unknown(raw);
     }
 
-    private static Report health(HealthProto proto, Bytes raw) throws MalformedRecord {
+    private static Report health(HealthProto proto, Bytes raw) throws MalformedRecordException {
 
         int level = WireFields.number("level", proto.getLevel(), 1, Integer.MAX_VALUE);
         return level > LEVELS.size()
@@ -177,7 +179,7 @@ public final class ReportCodec {
                                 LEVELS.get(level - 1), proto.getAgeMillis(), proto.getCause()));
     }
 
-    private static Report inventory(InventoryProto proto) throws MalformedRecord {
+    private static Report inventory(InventoryProto proto) throws MalformedRecordException {
         var after =
                 proto.getAfter().isEmpty() ? null : WireFields.subject("after", proto.getAfter());
         var peers = WireFields.set("peers", proto.getPeersList(), WireFields::subject);
@@ -185,27 +187,28 @@ public final class ReportCodec {
                 "inventory", () -> new Report.Inventory(after, peers, proto.getOpen()));
     }
 
-    private static Report recordRejected(RecordRejectedProto proto) throws MalformedRecord {
+    private static Report recordRejected(RecordRejectedProto proto)
+            throws MalformedRecordException {
         var cause = cause(proto.getCause());
         return WireFields.checked(
                 "record_rejected",
                 () -> new Report.RecordRejected(proto.getFrom(), proto.getTimes(), cause));
     }
 
-    private static Report driftRepaired(DriftRepairedProto proto) throws MalformedRecord {
+    private static Report driftRepaired(DriftRepairedProto proto) throws MalformedRecordException {
         var cause = cause(proto.getCause());
         return WireFields.checked(
                 "drift_repaired",
                 () -> new Report.DriftRepaired(proto.getDriver(), proto.getOperations(), cause));
     }
 
-    private static Report fault(FaultProto proto) throws MalformedRecord {
+    private static Report fault(FaultProto proto) throws MalformedRecordException {
         var cause = cause(proto.getCause());
         return WireFields.checked(
                 "fault", () -> new Report.Fault(proto.getComponent(), proto.getResolved(), cause));
     }
 
-    private static Report gap(GapProto proto) throws MalformedRecord {
+    private static Report gap(GapProto proto) throws MalformedRecordException {
         int reason = WireFields.number("gap.reason", proto.getReason(), 1, GAP_REASONS.size());
         var since = hlc("gap.since", proto.getSince());
         return WireFields.checked(
@@ -221,7 +224,7 @@ public final class ReportCodec {
                 .build();
     }
 
-    private static ReportCause cause(CauseProto proto) throws MalformedRecord {
+    private static ReportCause cause(CauseProto proto) throws MalformedRecordException {
         return WireFields.checked(
                 "cause",
                 () ->
@@ -233,7 +236,7 @@ public final class ReportCodec {
         return HlcProto.newBuilder().setMillis(hlc.millis()).setCount(hlc.count()).build();
     }
 
-    static HybridTimestamp hlc(String field, HlcProto proto) throws MalformedRecord {
+    static HybridTimestamp hlc(String field, HlcProto proto) throws MalformedRecordException {
         return WireFields.checked(
                 field, () -> new HybridTimestamp(proto.getMillis(), proto.getCount()));
     }

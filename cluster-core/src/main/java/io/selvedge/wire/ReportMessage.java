@@ -31,13 +31,13 @@ public sealed interface ReportMessage {
      * @param nonce identifies this request; the reply repeats it
      * @param previousEpoch the epoch of the reports on the node's disk; 0 if there are none
      */
-    record Hello(long nonce, long previousEpoch) implements FromNode {}
+    record OpenEpoch(long nonce, long previousEpoch) implements FromNode {}
 
     /**
      * A batch of reports with consecutive sequence numbers.
      *
      * @param epoch the run of sequence numbers that the reports belong to, as assigned in a {@link
-     *     Welcome}
+     *     EpochOpened}
      * @param base the lowest sequence number that the node still stores
      * @param first the sequence number of the first report in the batch
      */
@@ -53,14 +53,14 @@ public sealed interface ReportMessage {
     }
 
     /**
-     * Replies to a {@link Hello} with a new epoch, in which the node's report numbering restarts.
-     * Reports from earlier epochs are no longer accepted.
+     * Replies to a {@link OpenEpoch} with a new epoch, in which the node's report numbering
+     * restarts. Reports from earlier epochs are no longer accepted.
      *
      * @param previousUpTo the last sequence number accepted in the previous epoch; 0 if there was
      *     none
      * @param first whether no report has ever been accepted from this node
      */
-    record Welcome(
+    record EpochOpened(
             RecordPublicKey node,
             long nonce,
             long epoch,

@@ -29,7 +29,7 @@ public final class ReportMessageCodec {
         return Bytes.of(proto(message).toByteArray());
     }
 
-    public static ReportMessage decode(Bytes bytes) throws MalformedRecord {
+    public static ReportMessage decode(Bytes bytes) throws MalformedRecordException {
         try {
             var proto = ReportMessageProto.parseFrom(bytes.toArray());
             return switch (proto.getMessageCase()) {
@@ -37,17 +37,18 @@ public final class ReportMessageCodec {
                 case BATCH -> batch(proto.getBatch());
                 case WELCOME -> welcome(proto.getWelcome());
                 case ACK -> ack(proto.getAck());
-                case MESSAGE_NOT_SET -> throw new MalformedRecord("report", "unknown message type");
+                case MESSAGE_NOT_SET ->
+                        throw new MalformedRecordException("report", "unknown message type");
             };
         } catch (InvalidProtocolBufferException notProtobuf) {
-            throw new MalformedRecord("report", String.valueOf(notProtobuf.getMessage()));
+            throw new MalformedRecordException("report", String.valueOf(notProtobuf.getMessage()));
         }
     }
 
     private static ReportMessageProto proto(ReportMessage message) {
         var proto = ReportMessageProto.newBuilder();
         switch (message) {
-            case ReportMessage.Hello(long nonce, long previousEpoch) ->
+            case ReportMessage.OpenEpoch(long nonce, long previousEpoch) ->
                     proto.setHello(
                             HelloProto.newBuilder()
                                     .setNonce(nonce)
@@ -58,7 +59,7 @@ public final class ReportMessageCodec {
                         report -> batch.addReports(WireFields.string(ReportCodec.encode(report))));
                 proto.setBatch(batch);
             }
-            case ReportMessage.Welcome welcome ->
+            case ReportMessage.EpochOpened welcome ->
                     proto.setWelcome(
                             WelcomeProto.newBuilder()
                                     .setNode(WireFields.string(welcome.node().bytes()))
@@ -78,13 +79,13 @@ public final class ReportMessageCodec {
         return proto.build();
     }
 
-    private static ReportMessage hello(HelloProto proto) throws MalformedRecord {
-        return new ReportMessage.Hello(
+    private static ReportMessage hello(HelloProto proto) throws MalformedRecordException {
+        return new ReportMessage.OpenEpoch(
                 proto.getNonce(),
                 WireFields.count("hello.previous_epoch", proto.getPreviousEpoch()));
     }
 
-    private static ReportMessage batch(BatchProto proto) throws MalformedRecord {
+    private static ReportMessage batch(BatchProto proto) throws MalformedRecordException {
         var reports =
                 WireFields.list(
                         "batch.reports", proto.getReportsList(), ReportMessageCodec::reported);
@@ -96,12 +97,12 @@ public final class ReportMessageCodec {
     }
 
     private static TimestampedReport reported(String field, ByteString bytes)
-            throws MalformedRecord {
+            throws MalformedRecordException {
         return ReportCodec.decode(WireFields.bytes(bytes));
     }
 
-    private static ReportMessage welcome(WelcomeProto proto) throws MalformedRecord {
-        return new ReportMessage.Welcome(
+    private static ReportMessage welcome(WelcomeProto proto) throws MalformedRecordException {
+        return new ReportMessage.EpochOpened(
                 new RecordPublicKey(WireFields.bytes("welcome.node", proto.getNode(), 32)),
                 proto.getNonce(),
                 WireFields.count("welcome.epoch", proto.getEpoch()),
@@ -110,7 +111,7 @@ public final class ReportMessageCodec {
                 ReportCodec.hlc("welcome.now", proto.getNow()));
     }
 
-    private static ReportMessage ack(AckProto proto) throws MalformedRecord {
+    private static ReportMessage ack(AckProto proto) throws MalformedRecordException {
         return new ReportMessage.Ack(
                 new RecordPublicKey(WireFields.bytes("ack.node", proto.getNode(), 32)),
                 WireFields.count("ack.epoch", proto.getEpoch()),

@@ -5,19 +5,19 @@ package io.selvedge.wire;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.IpFamily;
-import io.selvedge.model.LocalPods;
-import io.selvedge.model.LocalPods.Claim;
+import io.selvedge.model.LocalServicePods;
+import io.selvedge.model.LocalServicePods.ReportedState;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.ServiceSpec.Condition;
-import io.selvedge.model.ServiceSpec.Distribution;
+import io.selvedge.model.ServiceSpec.EndpointCondition;
 import io.selvedge.model.ServiceSpec.EndpointFlag;
 import io.selvedge.model.ServiceSpec.Options;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.PodAttributes;
 import io.selvedge.model.ServiceSpec.Port;
 import io.selvedge.model.ServiceSpec.TopologyLevel;
+import io.selvedge.model.ServiceSpec.TrafficDistribution;
 import io.selvedge.model.Subject;
 import io.selvedge.wire.proto.ClusterSetExportProto;
 import io.selvedge.wire.proto.LocalPodProto;
@@ -39,8 +39,8 @@ final class ServiceCodec {
     private static final int PORT_MAX = 0xffff;
 
     /** The pod conditions, indexed by their numbers on the wire. */
-    private static final List<Condition> CONDITIONS =
-            List.of(Condition.READY, Condition.DRAINING, Condition.UNREADY);
+    private static final List<EndpointCondition> CONDITIONS =
+            List.of(EndpointCondition.READY, EndpointCondition.DRAINING, EndpointCondition.UNREADY);
 
     private static final List<EndpointFlag> FLAGS =
             List.of(
@@ -49,8 +49,12 @@ final class ServiceCodec {
                     EndpointFlag.NODE_RETURNED,
                     EndpointFlag.LAN_DEVICE);
 
-    private static final List<Claim> CLAIMS =
-            List.of(Claim.RUNNING, Claim.READY, Claim.UNREADY, Claim.GONE);
+    private static final List<ReportedState> CLAIMS =
+            List.of(
+                    ReportedState.RUNNING,
+                    ReportedState.READY,
+                    ReportedState.UNREADY,
+                    ReportedState.GONE);
 
     private ServiceCodec() {}
 
@@ -89,7 +93,7 @@ final class ServiceCodec {
         return proto.build();
     }
 
-    static ServiceSpec service(ServiceSpecProto proto) throws MalformedRecord {
+    static ServiceSpec service(ServiceSpecProto proto) throws MalformedRecordException {
         return new ServiceSpec(
                 WireFields.name("service.namespace", proto.getNamespace()),
                 WireFields.name("service.name", proto.getName()),
@@ -102,13 +106,13 @@ final class ServiceCodec {
                         Integer.MAX_VALUE),
                 // A distribution from a newer version falls back to EVEN.
                 proto.getDistribution().equals("nearest")
-                        ? Distribution.NEAREST
-                        : Distribution.EVEN,
+                        ? TrafficDistribution.NEAREST
+                        : TrafficDistribution.EVEN,
                 WireFields.set("service.pods", proto.getPodsList(), (_, one) -> pod(one)),
                 options(proto));
     }
 
-    private static Options options(ServiceSpecProto proto) throws MalformedRecord {
+    private static Options options(ServiceSpecProto proto) throws MalformedRecordException {
         var selector =
                 pairs(
                         "service.selector",
@@ -134,9 +138,9 @@ final class ServiceCodec {
     }
 
     private static SortedMap<String, String> pairs(String field, List<String> texts)
-            throws MalformedRecord {
+            throws MalformedRecordException {
         if (texts.size() % 2 != 0) {
-            throw new MalformedRecord(field, "has no value for its last key");
+            throw new MalformedRecordException(field, "has no value for its last key");
         }
         var pairs = new TreeMap<String, String>();
         for (int i = 0; i < texts.size(); i += 2) {
@@ -161,7 +165,8 @@ final class ServiceCodec {
     }
 
     /** Decodes an export, ignoring the families and traffic distributions of a newer version. */
-    private static ClusterSetExport export(ClusterSetExportProto proto) throws MalformedRecord {
+    private static ClusterSetExport export(ClusterSetExportProto proto)
+            throws MalformedRecordException {
         var distribution = proto.getTrafficDistribution();
         return new ClusterSetExport(
                 Math.min(
@@ -177,7 +182,8 @@ final class ServiceCodec {
                 ClusterSetExport.TRAFFIC_DISTRIBUTIONS.contains(distribution) ? distribution : "");
     }
 
-    private static ServiceExposure exposure(ServiceSpecProto proto) throws MalformedRecord {
+    private static ServiceExposure exposure(ServiceSpecProto proto)
+            throws MalformedRecordException {
         return new ServiceExposure(
                 WireFields.set(
                         "service.external_ips", proto.getExternalIpsList(), WireFields::address),
@@ -206,7 +212,7 @@ final class ServiceCodec {
                 .build();
     }
 
-    private static Port port(ServicePortProto proto) throws MalformedRecord {
+    private static Port port(ServicePortProto proto) throws MalformedRecordException {
         return new Port(
                 WireFields.text("service.ports.name", proto.getName()),
                 WireFields.name("service.ports.protocol", proto.getProtocol()),
@@ -240,7 +246,7 @@ final class ServiceCodec {
         return proto.build();
     }
 
-    private static Pod pod(ServicePodProto proto) throws MalformedRecord {
+    private static Pod pod(ServicePodProto proto) throws MalformedRecordException {
         var targets = new TreeMap<String, Integer>();
         for (var target : proto.getTargetsList()) {
             targets.put(
@@ -262,7 +268,7 @@ final class ServiceCodec {
                         ? null
                         : WireFields.address("service.pods.address", proto.getAddress()),
                 new PodAttributes(
-                        byNumber(CONDITIONS, proto.getCondition(), Condition.UNREADY),
+                        byNumber(CONDITIONS, proto.getCondition(), EndpointCondition.UNREADY),
                         WireFields.text("service.pods.zone", proto.getZone()),
                         WireFields.text("service.pods.hostname", proto.getHostname()),
                         WireFields.list(
@@ -277,7 +283,7 @@ final class ServiceCodec {
                         flags));
     }
 
-    static LocalPodsProto pods(LocalPods pods) {
+    static LocalPodsProto pods(LocalServicePods pods) {
         var proto = LocalPodsProto.newBuilder().setDisconnected(pods.disconnected());
         for (var entry : pods.entries()) {
             proto.addEntries(
@@ -292,18 +298,19 @@ final class ServiceCodec {
         return proto.build();
     }
 
-    static LocalPods pods(LocalPodsProto proto) throws MalformedRecord {
-        return new LocalPods(
+    static LocalServicePods pods(LocalPodsProto proto) throws MalformedRecordException {
+        return new LocalServicePods(
                 WireFields.set("pods.entries", proto.getEntriesList(), (_, one) -> entry(one)),
                 proto.getDisconnected());
     }
 
-    private static LocalPods.Entry entry(LocalPodProto proto) throws MalformedRecord {
-        return new LocalPods.Entry(
+    private static LocalServicePods.Entry entry(LocalPodProto proto)
+            throws MalformedRecordException {
+        return new LocalServicePods.Entry(
                 WireFields.name("pods.service", proto.getService()),
                 WireFields.name("pods.pod", proto.getPod()),
                 WireFields.address("pods.address", proto.getAddress()),
-                byNumber(CLAIMS, proto.getClaim(), Claim.RUNNING),
+                byNumber(CLAIMS, proto.getClaim(), ReportedState.RUNNING),
                 Math.min(WireFields.count("pods.since", proto.getSince()), 1L << 40),
                 proto.getListed());
     }
@@ -317,7 +324,7 @@ final class ServiceCodec {
         return proto.build();
     }
 
-    static PeerLatencies latencies(PeerLatenciesProto proto) throws MalformedRecord {
+    static PeerLatencies latencies(PeerLatenciesProto proto) throws MalformedRecordException {
         WireFields.number(
                 "latencies.distances",
                 proto.getDistancesCount(),

@@ -25,7 +25,7 @@ final class TrustCodec {
                         .setRevoked(WireFields.string(revocation.revoked().bytes()))
                         .setReason(revocation.reason());
         if (revocation.holder()
-                instanceof Payload.Revocation.Holder(var node, var name, var address)) {
+                instanceof Payload.Revocation.KeyOwner(var node, var name, var address)) {
             proto.setNode(node.toString())
                     .setName(name)
                     .setFabricAddress(WireFields.string(address.bytes()));
@@ -33,13 +33,13 @@ final class TrustCodec {
         return proto.build();
     }
 
-    static Payload revocation(RevocationProto proto) throws MalformedRecord {
+    static Payload revocation(RevocationProto proto) throws MalformedRecordException {
         return new Payload.Revocation(
                 new RecordPublicKey(WireFields.bytes("revocation.revoked", proto.getRevoked(), 32)),
                 WireFields.text("revocation.reason", proto.getReason()),
                 proto.getNode().isEmpty()
                         ? null
-                        : new Payload.Revocation.Holder(
+                        : new Payload.Revocation.KeyOwner(
                                 WireFields.subject("revocation.node", proto.getNode()),
                                 WireFields.name("revocation.name", proto.getName()),
                                 WireFields.address(
@@ -53,7 +53,7 @@ final class TrustCodec {
                 .build();
     }
 
-    static Payload bundle(TrustBundleProto proto) throws MalformedRecord {
+    static Payload bundle(TrustBundleProto proto) throws MalformedRecordException {
         var authorities =
                 WireFields.list(
                         "trust.authorities",
@@ -67,7 +67,7 @@ final class TrustCodec {
         switch (authority.limits()) {
             case AuthorityConstraints.Unconstrained() ->
                     proto.setUnconstrained(UnconstrainedProto.getDefaultInstance());
-            case AuthorityConstraints.OfSites(var sites, var podCidrs, var fabricCidr) ->
+            case AuthorityConstraints.LimitedToSites(var sites, var podCidrs, var fabricCidr) ->
                     proto.setOfSites(
                             SitesProto.newBuilder()
                                     .addAllSites(sites)
@@ -77,7 +77,7 @@ final class TrustCodec {
         return proto.build();
     }
 
-    private static Authority authority(AuthorityProto proto) throws MalformedRecord {
+    private static Authority authority(AuthorityProto proto) throws MalformedRecordException {
         var key = WireFields.bytes("trust.authorities.key", proto.getKey(), 32);
         return new Authority(new RecordPublicKey(key), limits(proto));
     }
@@ -86,18 +86,19 @@ final class TrustCodec {
      * Decodes the constraints of an authority. Missing or unknown constraints are rejected, because
      * ignoring them would give the authority too much power.
      */
-    private static AuthorityConstraints limits(AuthorityProto proto) throws MalformedRecord {
+    private static AuthorityConstraints limits(AuthorityProto proto)
+            throws MalformedRecordException {
         return switch (proto.getLimitsCase()) {
             case UNCONSTRAINED -> new AuthorityConstraints.Unconstrained();
             case OF_SITES -> sites(proto.getOfSites());
             case LIMITS_NOT_SET ->
-                    throw new MalformedRecord(
+                    throw new MalformedRecordException(
                             "trust.authorities.limits", "are missing or of an unknown kind");
         };
     }
 
-    private static AuthorityConstraints sites(SitesProto proto) throws MalformedRecord {
-        return new AuthorityConstraints.OfSites(
+    private static AuthorityConstraints sites(SitesProto proto) throws MalformedRecordException {
+        return new AuthorityConstraints.LimitedToSites(
                 WireFields.set("trust.authorities.sites", proto.getSitesList(), WireFields::name),
                 WireFields.cidrs("trust.authorities.pod_cidrs", proto.getPodCidrsList()),
                 WireFields.cidr("trust.authorities.fabric_cidr", proto.getFabricCidr()));
@@ -112,10 +113,10 @@ final class TrustCodec {
                 .build();
     }
 
-    static Payload roster(RosterProto proto) throws MalformedRecord {
+    static Payload roster(RosterProto proto) throws MalformedRecordException {
         long publication = WireFields.count("roster.publication", proto.getPublication());
         if (publication == 0) {
-            throw new MalformedRecord("roster.publication", "is missing");
+            throw new MalformedRecordException("roster.publication", "is missing");
         }
         int slices = WireFields.number("roster.slices", proto.getSlices(), 1, Integer.MAX_VALUE);
         int slice = WireFields.number("roster.slice", proto.getSlice(), 0, slices - 1);
@@ -124,7 +125,7 @@ final class TrustCodec {
                 "roster.live", () -> new Payload.Roster(publication, slice, slices, live));
     }
 
-    private static Bytes hash(String field, ByteString value) throws MalformedRecord {
+    private static Bytes hash(String field, ByteString value) throws MalformedRecordException {
         return WireFields.bytes(field, value, Payload.Roster.HASH_SIZE);
     }
 }

@@ -32,18 +32,18 @@ final class WireFields {
     /** Decodes one element of a repeated field. */
     @FunctionalInterface
     interface Reader<F, T> {
-        T read(String field, F value) throws MalformedRecord;
+        T read(String field, F value) throws MalformedRecordException;
     }
 
     /**
      * Constructs a model value, converting an {@link IllegalArgumentException} into a {@link
-     * MalformedRecord} for the field.
+     * MalformedRecordException} for the field.
      */
-    static <T> T checked(String field, Supplier<T> value) throws MalformedRecord {
+    static <T> T checked(String field, Supplier<T> value) throws MalformedRecordException {
         try {
             return value.get();
         } catch (IllegalArgumentException invalid) {
-            throw new MalformedRecord(field, String.valueOf(invalid.getMessage()));
+            throw new MalformedRecordException(field, String.valueOf(invalid.getMessage()));
         }
     }
 
@@ -51,9 +51,9 @@ final class WireFields {
         return Bytes.of(value.toByteArray());
     }
 
-    static Bytes bytes(String field, ByteString value, int size) throws MalformedRecord {
+    static Bytes bytes(String field, ByteString value, int size) throws MalformedRecordException {
         if (value.size() != size) {
-            throw new MalformedRecord(
+            throw new MalformedRecordException(
                     field, "has %d bytes, expected %d".formatted(value.size(), size));
         }
         return bytes(value);
@@ -63,9 +63,9 @@ final class WireFields {
         return ByteString.copyFrom(value.toArray());
     }
 
-    static int number(String field, int value, int min, int max) throws MalformedRecord {
+    static int number(String field, int value, int min, int max) throws MalformedRecordException {
         if (value < min || value > max) {
-            throw new MalformedRecord(
+            throw new MalformedRecordException(
                     field,
                     "%s is outside the range %d to %d"
                             .formatted(Integer.toUnsignedString(value), min, max));
@@ -73,30 +73,31 @@ final class WireFields {
         return value;
     }
 
-    static long count(String field, long value) throws MalformedRecord {
+    static long count(String field, long value) throws MalformedRecordException {
         if (value < 0) {
-            throw new MalformedRecord(field, Long.toUnsignedString(value) + " is too large");
+            throw new MalformedRecordException(
+                    field, Long.toUnsignedString(value) + " is too large");
         }
         return value;
     }
 
-    static String name(String field, String value) throws MalformedRecord {
+    static String name(String field, String value) throws MalformedRecordException {
         if (value.isEmpty()) {
-            throw new MalformedRecord(field, "is empty");
+            throw new MalformedRecordException(field, "is empty");
         }
         return text(field, value);
     }
 
-    static String text(String field, String value) throws MalformedRecord {
+    static String text(String field, String value) throws MalformedRecordException {
         if (value.length() > NAME_SIZE_MAX) {
-            throw new MalformedRecord(
+            throw new MalformedRecordException(
                     field,
                     "has %d characters; the limit is %d".formatted(value.length(), NAME_SIZE_MAX));
         }
         return value;
     }
 
-    static Subject subject(String field, String value) throws MalformedRecord {
+    static Subject subject(String field, String value) throws MalformedRecordException {
         text(field, value);
         return checked(field, () -> Subject.parse(value));
     }
@@ -105,11 +106,11 @@ final class WireFields {
      * Parses a scope and requires its canonical form, because alternative spellings would produce
      * different digests.
      */
-    static Scope scope(String field, String value) throws MalformedRecord {
+    static Scope scope(String field, String value) throws MalformedRecordException {
         text(field, value);
         var scope = checked(field, () -> Scope.parse(value));
         if (!scope.toString().equals(value) || value.endsWith(":")) {
-            throw new MalformedRecord(field, "'" + value + "' is not a valid scope");
+            throw new MalformedRecordException(field, "'" + value + "' is not a valid scope");
         }
         return scope;
     }
@@ -118,10 +119,10 @@ final class WireFields {
      * Parses an IP address and requires its canonical form: IPv4-mapped IPv6 addresses are
      * rejected.
      */
-    static IpAddress address(String field, ByteString value) throws MalformedRecord {
+    static IpAddress address(String field, ByteString value) throws MalformedRecordException {
         byte[] bytes = value.toByteArray();
         if (bytes.length == 16 && Arrays.equals(bytes, 0, 12, V4_MAPPED, 0, 12)) {
-            throw new MalformedRecord(
+            throw new MalformedRecordException(
                     field,
                     "is an IPv4-mapped IPv6 address; IPv4 addresses must be encoded in 4 bytes");
         }
@@ -129,7 +130,7 @@ final class WireFields {
     }
 
     static <F, T> List<T> list(String field, List<F> values, Reader<F, T> reader)
-            throws MalformedRecord {
+            throws MalformedRecordException {
         var list = new ArrayList<T>(values.size());
         for (F value : values) {
             list.add(reader.read(field, value));
@@ -138,7 +139,7 @@ final class WireFields {
     }
 
     static <F, T extends Comparable<? super T>> SortedSet<T> set(
-            String field, List<F> values, Reader<F, T> reader) throws MalformedRecord {
+            String field, List<F> values, Reader<F, T> reader) throws MalformedRecordException {
         return new TreeSet<>(list(field, values, reader));
     }
 
@@ -153,11 +154,12 @@ final class WireFields {
                 .build();
     }
 
-    static SortedSet<Cidr> cidrs(String field, List<CidrProto> protos) throws MalformedRecord {
+    static SortedSet<Cidr> cidrs(String field, List<CidrProto> protos)
+            throws MalformedRecordException {
         return set(field, protos, WireFields::cidr);
     }
 
-    static Cidr cidr(String field, CidrProto proto) throws MalformedRecord {
+    static Cidr cidr(String field, CidrProto proto) throws MalformedRecordException {
         var base = address(field, proto.getAddress());
         return checked(field, () -> new Cidr(base, proto.getLength()));
     }
@@ -166,7 +168,8 @@ final class WireFields {
         return addresses.stream().map(address -> string(address.bytes())).toList();
     }
 
-    static List<IpAddress> addresses(String field, List<ByteString> protos) throws MalformedRecord {
+    static List<IpAddress> addresses(String field, List<ByteString> protos)
+            throws MalformedRecordException {
         return list(field, protos, WireFields::address);
     }
 }

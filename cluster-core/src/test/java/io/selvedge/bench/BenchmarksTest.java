@@ -5,7 +5,7 @@ package io.selvedge.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.replication.index.RecordSet.MergeResult;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import org.junit.jupiter.api.Test;
 
 /** Checks that each JMH benchmark exercises the operation that it is named after. */
@@ -39,7 +39,7 @@ class BenchmarksTest {
     }
 
     @Test
-    void verifyBenchmarkUsesValidRecord() throws MalformedRecord {
+    void verifyBenchmarkUsesValidRecord() throws MalformedRecordException {
         var benchmark = new VerifyBenchmark();
         assertThat(benchmark.ed25519()).isTrue();
         assertThat(benchmark.parse().size()).isGreaterThan(64);

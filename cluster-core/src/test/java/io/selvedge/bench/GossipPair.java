@@ -57,7 +57,7 @@ final class GossipPair {
     private Gossip node(Collection<SignedRecord> records, ScopeSubscriptions subscriptions) {
         var gossip =
                 new Gossip(Set.of(), new RecordSet(records), _ -> true, GossipSettings.DEFAULT);
-        gossip.on(new Gossip.Subscribed(subscriptions), now, random);
+        gossip.on(new Gossip.SubscriptionsChanged(subscriptions), now, random);
         gossip.on(new Gossip.QuotasChanged(_ -> RecordQuota.AUTHORITY), now, random);
         return gossip;
     }
@@ -105,7 +105,7 @@ final class GossipPair {
     /** Publishes a new record version on the connector, and then behaves like {@link #poll}. */
     int changeAndPoll() {
         var moved = fabric.endpoint(2, ++version);
-        var published = new Gossip.Published(EdgeRecords.signed(List.of(moved)));
+        var published = new Gossip.RecordsPublished(EdgeRecords.signed(List.of(moved)));
         enqueue(CONNECTOR, connector.on(published, now, random));
         return poll();
     }
@@ -115,7 +115,7 @@ final class GossipPair {
         while (!inFlight.isEmpty()) {
             var next = inFlight.remove();
             var to = next.send().to();
-            var received = new Gossip.Received(next.from(), next.send().message());
+            var received = new Gossip.MessageReceived(next.from(), next.send().message());
             enqueue(to, (to.equals(EDGE) ? edge : connector).on(received, now, random));
             messages++;
         }

@@ -6,7 +6,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.testing.TestKeys;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import org.openjdk.jmh.annotations.Benchmark;
 
 /** Measures the cost of parsing a node's endpoint record and of verifying its signature. */
@@ -31,7 +31,7 @@ public class VerifyBenchmark extends BenchmarkBase {
     }
 
     @Benchmark
-    public SignedRecord parse() throws MalformedRecord {
+    public SignedRecord parse() throws MalformedRecordException {
         return SignedRecord.parse(bytes);
     }
 }

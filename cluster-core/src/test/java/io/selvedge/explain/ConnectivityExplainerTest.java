@@ -5,15 +5,15 @@ package io.selvedge.explain;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.explain.ConnectivityExplanation.Check;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
+import io.selvedge.explain.ConnectivityExplanation.Requirement;
 import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.model.Problem;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
+import io.selvedge.paths.PeerHealth.FailureStage;
 import io.selvedge.paths.PeerHealth.Fault;
-import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.PeerPath.PathType;
 import io.selvedge.plan.Fabrics;
@@ -60,29 +60,30 @@ class ConnectivityExplainerTest {
         assertThat(explanation.links())
                 .extracting(CheckResult::link)
                 .containsExactly(
-                        Check.GRANT,
-                        Check.COMMUNITY,
-                        Check.PATH,
-                        Check.IKE,
-                        Check.FILTER,
-                        Check.ROUTE,
-                        Check.PROBES);
+                        Requirement.GRANT,
+                        Requirement.COMMUNITY,
+                        Requirement.PATH,
+                        Requirement.IKE,
+                        Requirement.FILTER,
+                        Requirement.ROUTE,
+                        Requirement.PROBES);
         assertThat(explanation.links()).extracting(CheckResult::state).containsOnly(State.OK);
         assertThat(rootCause(explanation)).isEmpty();
-        assertThat(check(explanation, Check.COMMUNITY).message()).isEqualTo("community line");
-        assertThat(check(explanation, Check.COMMUNITY).records())
+        assertThat(check(explanation, Requirement.COMMUNITY).message()).isEqualTo("community line");
+        assertThat(check(explanation, Requirement.COMMUNITY).records())
                 .singleElement()
                 .asString()
                 .startsWith("Community beijing/community:line@");
-        assertThat(check(explanation, Check.ROUTE).message()).contains("10.244.2.0/24 dev ipsec1");
+        assertThat(check(explanation, Requirement.ROUTE).message())
+                .contains("10.244.2.0/24 dev ipsec1");
         assertThat(explanation.links())
                 .filteredOn(link -> link.records().isEmpty())
                 .extracting(CheckResult::link)
-                .containsExactly(Check.PROBES);
-        assertThat(check(explanation, Check.PATH).message())
+                .containsExactly(Requirement.PROBES);
+        assertThat(check(explanation, Requirement.PATH).message())
                 .as("the text is the same on both nodes, so it includes both names")
                 .contains("node2 is reachable at ", "; node1 is behind NAT");
-        assertThat(check(explanation, Check.PROBES).message()).isEqualTo("answered 3 s ago");
+        assertThat(check(explanation, Requirement.PROBES).message()).isEqualTo("answered 3 s ago");
     }
 
     @ParameterizedTest
@@ -94,7 +95,7 @@ class ConnectivityExplainerTest {
     @Test
     void listsMembershipsWhenNoCommunityIsShared() {
         var broken = rootCause(explain("node3")).orElseThrow();
-        assertThat(broken.link()).isEqualTo(Check.COMMUNITY);
+        assertThat(broken.link()).isEqualTo(Requirement.COMMUNITY);
         assertThat(broken.message()).contains("node1 is in line and node3 is in office");
         assertThat(broken.fix()).contains("both nodes in the same Community");
     }
@@ -113,14 +114,14 @@ class ConnectivityExplainerTest {
     @Test
     void reportsMissingGrantForUnknownNode() {
         var broken = rootCause(explain("edge9")).orElseThrow();
-        assertThat(broken.link()).isEqualTo(Check.GRANT);
+        assertThat(broken.link()).isEqualTo(Requirement.GRANT);
         assertThat(broken.message()).contains("has no grant for edge9");
     }
 
     @Test
     void reachesCloudNodeWithoutCommunity() {
         assertThat(rootCause(explain("node0"))).isEmpty();
-        assertThat(check(explain("node0"), Check.COMMUNITY).message())
+        assertThat(check(explain("node0"), Requirement.COMMUNITY).message())
                 .isEqualTo("cloud access is allowed by default");
     }
 
@@ -128,9 +129,10 @@ class ConnectivityExplainerTest {
     void checksConnectorTunnelForRelayedPeer() {
         path("node2", PeerPath.State.UP, PathType.RELAY);
         var explanation = explain("node2");
-        assertThat(check(explanation, Check.PATH).message()).contains("relayed through node0");
-        assertThat(check(explanation, Check.IKE).message()).endsWith("with node0");
-        assertThat(check(explanation, Check.ROUTE).message()).contains("dev ipsec0");
+        assertThat(check(explanation, Requirement.PATH).message())
+                .contains("relayed through node0");
+        assertThat(check(explanation, Requirement.IKE).message()).endsWith("with node0");
+        assertThat(check(explanation, Requirement.ROUTE).message()).contains("dev ipsec0");
     }
 
     @Test
@@ -139,12 +141,12 @@ class ConnectivityExplainerTest {
         health(
                 "node2",
                 PathHealth.HEALTHY,
-                new Fault(Step.RELAYED, Problem.error("chain X drops IKE")));
+                new Fault(FailureStage.RELAYED, Problem.error("chain X drops IKE")));
         assertThat(explain("node2").links())
                 .filteredOn(each -> each.state() != State.OK)
                 .singleElement()
                 .satisfies(each -> {
-                    assertThat(each.link()).isEqualTo(Check.PATH);
+                    assertThat(each.link()).isEqualTo(Requirement.PATH);
                     assertThat(each.message())
                             .contains("relayed through node0 for 60 s", "chain X drops IKE");
                 });
@@ -156,9 +158,9 @@ class ConnectivityExplainerTest {
         health(
                 "node2",
                 PathHealth.DOWN,
-                new Fault(Step.TUNNEL, Problem.error("no reply from 10.99.2.2")));
+                new Fault(FailureStage.TUNNEL, Problem.error("no reply from 10.99.2.2")));
         var broken = rootCause(explain("node2")).orElseThrow();
-        assertThat(broken.link()).isEqualTo(Check.PATH);
+        assertThat(broken.link()).isEqualTo(Requirement.PATH);
         assertThat(broken.fix()).isEqualTo("no reply from 10.99.2.2");
     }
 
@@ -182,7 +184,7 @@ class ConnectivityExplainerTest {
     /** Advice to check whether the peer is running would send the operator to the wrong host. */
     @ParameterizedTest
     @CsvSource({"FIREWALL, FILTER", "ROUTE, ROUTE", "NODE, PATH"})
-    void prefersRootCauseOverMissingTunnel(Step step, Check link) {
+    void prefersRootCauseOverMissingTunnel(FailureStage step, Requirement link) {
         path("node2", PeerPath.State.DOWN, PathType.NONE);
         health("node2", PathHealth.DOWN, new Fault(step, Problem.error("dropped by chain X")));
         var broken = rootCause(explain("node2")).orElseThrow();
@@ -194,13 +196,13 @@ class ConnectivityExplainerTest {
     @Test
     void reportsTimeSinceLastReplyWhenPeerIsDown() {
         health("node2", PathHealth.DOWN, null);
-        assertThat(check(explain("node2"), Check.PROBES).message())
+        assertThat(check(explain("node2"), Requirement.PROBES).message())
                 .isEqualTo("no probe answered for 3 s");
     }
 
     @ParameterizedTest
     @CsvSource({"FIREWALL, FILTER", "ROUTE, ROUTE", "REMOTE, PROBES"})
-    void attributesPacketDropToMatchingCheck(Step step, Check link) {
+    void attributesPacketDropToMatchingCheck(FailureStage step, Requirement link) {
         health("node2", PathHealth.DOWN, new Fault(step, Problem.error("dropped by chain X")));
         var broken = rootCause(explain("node2")).orElseThrow();
         assertThat(broken.link()).isEqualTo(link);
@@ -209,7 +211,7 @@ class ConnectivityExplainerTest {
 
     @ParameterizedTest
     @CsvSource({"filter, FILTER", "routes, ROUTE", "ipsec-direct, IKE"})
-    void nodeFaultDegradesCheckOfHealthyTunnel(String component, Check link) {
+    void nodeFaultDegradesCheckOfHealthyTunnel(String component, Requirement link) {
         faults.put(component, "nft: no space");
         var explanation = explain("node2");
         assertThat(rootCause(explanation)).isEmpty();
@@ -224,7 +226,7 @@ class ConnectivityExplainerTest {
         assertThat(explain("node2").links())
                 .filteredOn(each -> each.state() == State.UNKNOWN)
                 .extracting(CheckResult::link)
-                .containsExactly(Check.PATH, Check.IKE, Check.PROBES);
+                .containsExactly(Requirement.PATH, Requirement.IKE, Requirement.PROBES);
     }
 
     @Test
@@ -240,7 +242,7 @@ class ConnectivityExplainerTest {
                 new ConnectivitySnapshot(view, plan, paths, health, faults, NOW), target);
     }
 
-    private static CheckResult check(ConnectivityExplanation explanation, Check link) {
+    private static CheckResult check(ConnectivityExplanation explanation, Requirement link) {
         return explanation.links().stream()
                 .filter(each -> each.link() == link)
                 .findFirst()

@@ -59,7 +59,7 @@ class AkkaClusterManagerIT {
         var edge2 = edge(EDGE2, "plant-b");
         awaitAllUp(cloud, edge1, edge2);
         assertThat(cloud.members())
-                .extracting(ClusterMember::dataCenter)
+                .extracting(AkkaClusterMember::dataCenter)
                 .containsExactly("cloud", "plant-a", "plant-b");
 
         var before = edge1.uptime();
@@ -169,7 +169,7 @@ class AkkaClusterManagerIT {
      * Shortens the heartbeat interval between sites to a value that would be too costly on a
      * metered link.
      */
-    private static final class FastHeartbeats implements ClusterComponent {
+    private static final class FastHeartbeats implements AkkaClusterComponent {
         @Override
         public Config settings() {
             return ConfigFactory.parseString(

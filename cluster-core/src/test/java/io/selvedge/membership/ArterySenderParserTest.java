@@ -40,13 +40,13 @@ class ArterySenderParserTest {
                     ActorSystem.create(
                             "selvedge",
                             mailboxes.setup(
-                                    ClusterConfig.render(
-                                            nodes.cloud(CLOUD1), ClusterComponent.NONE)));
+                                    AkkaClusterConfig.render(
+                                            nodes.cloud(CLOUD1), AkkaClusterComponent.NONE)));
             var remote =
                     ActorSystem.create(
                             "selvedge",
-                            ClusterConfig.render(
-                                    nodes.edge(sender, "plant-a"), ClusterComponent.NONE));
+                            AkkaClusterConfig.render(
+                                    nodes.edge(sender, "plant-a"), AkkaClusterComponent.NONE));
             try {
                 var receiver = new TestKit(local);
                 var to =

@@ -31,7 +31,8 @@ class ArteryTlsTest {
             var settings = nodes.cloud(CLOUD1);
             var system =
                     ActorSystem.create(
-                            "selvedge", ClusterConfig.render(settings, ClusterComponent.NONE));
+                            "selvedge",
+                            AkkaClusterConfig.render(settings, AkkaClusterComponent.NONE));
             try (var old = dial(settings, "TLSv1.2");
                     var newest = dial(settings, "TLSv1.3")) {
                 assertThatThrownBy(old::startHandshake).hasMessageContaining("protocol_version");
@@ -53,7 +54,8 @@ class ArteryTlsTest {
             assertThat(other.hasMismatch(endpoint)).as("nothing is listening yet").isFalse();
             var system =
                     ActorSystem.create(
-                            "selvedge", ClusterConfig.render(settings, ClusterComponent.NONE));
+                            "selvedge",
+                            AkkaClusterConfig.render(settings, AkkaClusterComponent.NONE));
             try {
                 await().until(() -> other.hasMismatch(endpoint));
                 assertThat(own.hasMismatch(endpoint)).isFalse();
@@ -69,14 +71,15 @@ class ArteryTlsTest {
             var settings = nodes.cloud(CLOUD1);
             var system =
                     ActorSystem.create(
-                            "selvedge", ClusterConfig.render(settings, ClusterComponent.NONE));
+                            "selvedge",
+                            AkkaClusterConfig.render(settings, AkkaClusterComponent.NONE));
             var random = new SecureRandom();
             var keys = IkeKeys.generate(random);
             var longAgo =
                     new CertificateAuthority.Validity(Instant.EPOCH, Instant.EPOCH.plusSeconds(60));
             var expired =
                     nodes.authority.issue(
-                            new CertificateAuthority.Holder("test", "node", CLOUD1),
+                            new CertificateAuthority.CertificateSubject("test", "node", CLOUD1),
                             keys.ikeKey(),
                             longAgo,
                             random);
@@ -96,7 +99,7 @@ class ArteryTlsTest {
         }
     }
 
-    private static SSLSocket dial(ClusterSettings settings, String version) throws Exception {
+    private static SSLSocket dial(AkkaClusterSettings settings, String version) throws Exception {
         var socket =
                 (SSLSocket)
                         TlsContexts.of(settings.stores())

@@ -79,7 +79,7 @@ class RemoteQueryServiceIT {
     void messagesOfUnexpectedTypesStopNoActor() throws IOException {
         var edge = new CompletableFuture<ActorSystem<?>>();
         var capture =
-                new ClusterComponent() {
+                new AkkaClusterComponent() {
                     @Override
                     public void startOn(ActorSystem<?> system) {
                         edge.complete(system);

@@ -29,8 +29,8 @@ final class TestNodes implements AutoCloseable {
     static final IpAddress EDGE1 = IpAddress.parse("127.0.77.11");
     static final IpAddress EDGE2 = IpAddress.parse("127.0.77.12");
     static final IpAddress EDGE3 = IpAddress.parse("127.0.77.13");
-    static final ClusterTimings TIMINGS =
-            new ClusterTimings(
+    static final AkkaClusterTimings TIMINGS =
+            new AkkaClusterTimings(
                     Duration.ofMillis(200),
                     Backoff.between(Duration.ofMillis(200), Duration.ofSeconds(2)),
                     Duration.ofSeconds(2));
@@ -56,40 +56,42 @@ final class TestNodes implements AutoCloseable {
         return CertificateAuthority.create("test", ISSUED, RANDOM);
     }
 
-    ClusterSettings cloud(IpAddress address) throws IOException {
-        return settings(address, ClusterSettings.CLOUD, Role.CLOUD, stores(authority, address));
+    AkkaClusterSettings cloud(IpAddress address) throws IOException {
+        return settings(address, AkkaClusterSettings.CLOUD, Role.CLOUD, stores(authority, address));
     }
 
-    ClusterSettings edge(IpAddress address, String site) throws IOException {
+    AkkaClusterSettings edge(IpAddress address, String site) throws IOException {
         return edge(address, site, stores(authority, address));
     }
 
-    ClusterSettings edge(IpAddress address, String site, TlsStores stores) {
+    AkkaClusterSettings edge(IpAddress address, String site, TlsStores stores) {
         return settings(address, site, Role.EDGE, stores);
     }
 
     TlsStores stores(CertificateAuthority issuer, IpAddress certifiedAddress) throws IOException {
         var keys = IkeKeys.generate(RANDOM);
-        var holder = new CertificateAuthority.Holder("test", "node", certifiedAddress);
+        var holder = new CertificateAuthority.CertificateSubject("test", "node", certifiedAddress);
         var certificate = issuer.issue(holder, keys.ikeKey(), ISSUED, RANDOM);
         var identity = new TlsIdentity(keys.privateKey(), certificate, issuer.certificate());
         return TlsStores.write(Files.createTempDirectory(directory, "node"), identity, RANDOM);
     }
 
-    AkkaClusterManager start(ClusterSettings settings) {
+    AkkaClusterManager start(AkkaClusterSettings settings) {
         return start(settings, () -> true);
     }
 
-    AkkaClusterManager start(ClusterSettings settings, ReachableNodes reachable) {
-        return start(settings, reachable, ClusterComponent.NONE);
+    AkkaClusterManager start(AkkaClusterSettings settings, ReachableNodes reachable) {
+        return start(settings, reachable, AkkaClusterComponent.NONE);
     }
 
-    AkkaClusterManager start(ClusterSettings settings, ClusterComponent component) {
+    AkkaClusterManager start(AkkaClusterSettings settings, AkkaClusterComponent component) {
         return start(settings, () -> true, component);
     }
 
     AkkaClusterManager start(
-            ClusterSettings settings, ReachableNodes reachable, ClusterComponent component) {
+            AkkaClusterSettings settings,
+            ReachableNodes reachable,
+            AkkaClusterComponent component) {
         var manager = AkkaClusterManager.start(settings, TIMINGS, reachable, component);
         managers.add(manager);
         return manager;
@@ -115,9 +117,10 @@ final class TestNodes implements AutoCloseable {
         managers.forEach(AkkaClusterManager::close);
     }
 
-    private ClusterSettings settings(
+    private AkkaClusterSettings settings(
             IpAddress address, String dataCenter, Role role, TlsStores stores) {
-        return new ClusterSettings(address, port, dataCenter, new TreeSet<>(List.of(role)), stores);
+        return new AkkaClusterSettings(
+                address, port, dataCenter, new TreeSet<>(List.of(role)), stores);
     }
 
     private static int freePort() {

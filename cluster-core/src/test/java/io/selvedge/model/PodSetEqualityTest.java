@@ -19,7 +19,7 @@ class PodSetEqualityTest {
     @Test
     void servicesDifferByPodCondition() {
         assertThat(
-                        Stream.of(ServiceSpec.Condition.values())
+                        Stream.of(ServiceSpec.EndpointCondition.values())
                                 .map(condition ->
                                         ServiceSpec.tombstone("shop", "till")
                                                 .withPods(
@@ -39,12 +39,12 @@ class PodSetEqualityTest {
     @Test
     void localPodsDifferByClaim() {
         assertThat(
-                        Stream.of(LocalPods.Claim.values())
+                        Stream.of(LocalServicePods.ReportedState.values())
                                 .map(claim ->
-                                        new LocalPods(
+                                        new LocalServicePods(
                                                 new TreeSet<>(
                                                         List.of(
-                                                                new LocalPods.Entry(
+                                                                new LocalServicePods.Entry(
                                                                         "shop/till",
                                                                         "till-0",
                                                                         ADDRESS,

@@ -4,7 +4,7 @@ package io.selvedge.paths;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.paths.DataBudget.Reading;
+import io.selvedge.paths.DataBudget.CounterReading;
 import io.selvedge.paths.DataBudget.Usage;
 import java.time.LocalDate;
 import org.junit.jupiter.api.Test;
@@ -14,19 +14,24 @@ class DataBudgetTest {
 
     private final DataBudget budget = new DataBudget(1_000, 15);
     private final Usage usage =
-            budget.after(budget.first(new Reading("a", 5_000), DAY), new Reading("a", 5_600), DAY);
+            budget.after(
+                    budget.first(new CounterReading("a", 5_000), DAY),
+                    new CounterReading("a", 5_600),
+                    DAY);
 
     @Test
     void accumulatesUsageAcrossReboot() {
         assertThat(usage.bytes()).isEqualTo(600);
         assertThat(budget.isExhausted(usage)).isFalse();
-        assertThat(budget.isExhausted(budget.after(usage, new Reading("b", 400), DAY))).isTrue();
-        assertThat(budget.after(usage, new Reading("b", 5_700), DAY).bytes()).isEqualTo(6_300);
+        assertThat(budget.isExhausted(budget.after(usage, new CounterReading("b", 400), DAY)))
+                .isTrue();
+        assertThat(budget.after(usage, new CounterReading("b", 5_700), DAY).bytes())
+                .isEqualTo(6_300);
     }
 
     @Test
     void resetsOnResetDayButNotWhenClockIsUnset() {
-        assertThat(budget.after(usage, new Reading("a", 5_610), DAY.plusDays(1)))
+        assertThat(budget.after(usage, new CounterReading("a", 5_610), DAY.plusDays(1)))
                 .returns(10L, Usage::bytes)
                 .returns(DAY.plusDays(1), Usage::since);
         assertThat(

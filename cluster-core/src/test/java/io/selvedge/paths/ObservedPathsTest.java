@@ -69,7 +69,7 @@ class ObservedPathsTest {
     private static IkeSa matched(Plan plan, IkeSa sa) {
         return new ObservedPaths(List.of(), List.of(sa), new TreeSet<>())
                 .matchedTo(plan)
-                .of(PeerPlan.Daemon.DIRECT)
+                .of(PeerPlan.IkeDaemon.DIRECT)
                 .getFirst();
     }
 
@@ -95,7 +95,7 @@ class ObservedPathsTest {
                 4500,
                 Duration.ofSeconds(9),
                 List.of(
-                        new IkeSa.Child(
+                        new IkeSa.ChildSa(
                                 4, current.localSelectors(), remoteSelectors, "c1", "c2", 5, 5)));
     }
 }

@@ -33,8 +33,9 @@ import org.junit.jupiter.api.Test;
 
 class PkiTest {
     private static final Instant NOW = Instant.parse("2026-11-22T12:00:00Z");
-    private static final CertificateAuthority.Holder EDGE1 =
-            new CertificateAuthority.Holder("beijing", "edge1", IpAddress.parse("100.71.0.11"));
+    private static final CertificateAuthority.CertificateSubject EDGE1 =
+            new CertificateAuthority.CertificateSubject(
+                    "beijing", "edge1", IpAddress.parse("100.71.0.11"));
 
     private final SecureRandom random = new SecureRandom();
     private final CertificateAuthority authority =

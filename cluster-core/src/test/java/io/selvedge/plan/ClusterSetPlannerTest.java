@@ -15,16 +15,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterMembership;
-import io.selvedge.model.ClusterProfile;
-import io.selvedge.model.ClusterRoutes.State;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.RecordVersion;
+import io.selvedge.model.RemoteClusterRoutes.State;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
+import io.selvedge.plan.FilterResource.AllowedOverlaySender;
 import io.selvedge.plan.FilterResource.AllowedPair;
-import io.selvedge.plan.FilterResource.OverlaySender;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import io.selvedge.replication.trust.View;
@@ -56,9 +56,9 @@ class ClusterSetPlannerTest {
     }
 
     private static List<Cidr> sources(Plan plan, IpAddress sender) {
-        return all(plan, OverlaySender.class).stream()
+        return all(plan, AllowedOverlaySender.class).stream()
                 .filter(each -> each.sender().equals(sender))
-                .map(OverlaySender::source)
+                .map(AllowedOverlaySender::source)
                 .toList();
     }
 
@@ -94,7 +94,7 @@ class ClusterSetPlannerTest {
             assertThat(translation)
                     .isEqualTo(
                             node == CONNECTOR || node == STANDBY
-                                    ? new OverlayTranslation(
+                                    ? new OverlayAddressTranslation(
                                             member.translation(), member.admission().podCidrs())
                                     : null);
             assertThat(all(plan, Route.class))
@@ -165,7 +165,7 @@ class ClusterSetPlannerTest {
                 assertThat(all(cluster.plan(node, view), Route.class))
                         .filteredOn(Route::failsClosed)
                         .map(Route::to)
-                        .contains(ClusterAdmission.CONTROL_RANGE)
+                        .contains(ClusterSetAdmission.CONTROL_RANGE)
                         .containsAll(view.clusterSet().remoteCidrs());
             }
         }
@@ -178,7 +178,7 @@ class ClusterSetPlannerTest {
             var subject = new Subject(cluster.keys().name(), "membership");
             for (boolean active : List.of(false, true)) {
                 var membership =
-                        new ClusterMembership(
+                        new ClusterSetMembership(
                                 HOST.keys().name(),
                                 HOST.keys().root().key(),
                                 active,
@@ -206,8 +206,8 @@ class ClusterSetPlannerTest {
                     assertThat(all(plan, FilterResource.ClusterCidr.class))
                             .map(FilterResource.ClusterCidr::cidr)
                             .containsAll(remote);
-                    assertThat(all(plan, FilterResource.RemoteCidr.class))
-                            .map(FilterResource.RemoteCidr::cidr)
+                    assertThat(all(plan, FilterResource.RemoteClusterCidr.class))
+                            .map(FilterResource.RemoteClusterCidr::cidr)
                             .containsAll(remote);
                     assertThat(IpResource.OverlayDevice.isPlanned(plan)).isFalse();
                 }
@@ -231,7 +231,7 @@ class ClusterSetPlannerTest {
         assertThat(IpResource.OverlayDevice.isPlanned(outside)).isFalse();
         assertThat(all(outside, FilterResource.ClusterCidr.class))
                 .map(FilterResource.ClusterCidr::cidr)
-                .contains(HOST.range(false), ClusterAdmission.CONTROL_RANGE);
+                .contains(HOST.range(false), ClusterSetAdmission.CONTROL_RANGE);
         assertThat(Objects.requireNonNull(ServiceRulesNodeConfig.of(inside)).reservedPorts())
                 .contains(HostNetworkSettings.OVERLAY_PORT);
     }
@@ -279,13 +279,14 @@ class ClusterSetPlannerTest {
     void scatteredPrefixesOfAMemberDoNotMultiplyOnTheHost() {
         var keys = FLANNEL.keys();
         var scattered = new TreeSet<Cidr>();
-        for (int i = 0; i < ClusterProfile.MAX_CLOUD_PREFIXES; i++) {
+        for (int i = 0; i < MemberClusterProfile.MAX_CLOUD_PREFIXES; i++) {
             scattered.add(FLANNEL.range(false).address(2L * i).asCidr());
         }
         var old = keys.profile();
         var members = new TreeMap<>(old.members());
-        members.put(ClusterAdmission.CLOUD_MEMBER, scattered);
-        var profile = new ClusterProfile("", "", old.trust(), old.connectors(), members, false);
+        members.put(ClusterSetAdmission.CLOUD_MEMBER, scattered);
+        var profile =
+                new MemberClusterProfile("", "", old.trust(), old.connectors(), members, false);
 
         var plan =
                 HOST.plan(CONNECTOR, HOST.joined().with(keys.sign(keys.authority(), profile, 9)));
@@ -354,12 +355,13 @@ class ClusterSetPlannerTest {
         var plan = FLANNEL.plan(AGENT, view);
 
         var ranked =
-                RemotePrefixPlanRewriter.of(plan, view, Set.of(FLANNEL.keys().subject(CONNECTOR)));
+                RemoteClusterRouteRewriter.of(
+                        plan, view, Set.of(FLANNEL.keys().subject(CONNECTOR)));
 
         assertThat(ranked.cloud().connectorsByRemotePrefix().get(HOST.pods(AGENT, false)))
                 .startsWith(FLANNEL.pods(CONNECTOR, false).gateway())
                 .contains(FLANNEL.pods(STANDBY, false).gateway());
-        assertThat(RemotePrefixPlanRewriter.of(plan, view, Set.of())).isEqualTo(plan);
+        assertThat(RemoteClusterRouteRewriter.of(plan, view, Set.of())).isEqualTo(plan);
     }
 
     @Test
@@ -385,8 +387,8 @@ class ClusterSetPlannerTest {
         assertThat(network.overlaps(view)).containsEntry(lan, HOST.range(false));
         assertThat(inside.filter())
                 .as("packets for remote pods must not reach the LAN")
-                .containsKey(new FilterResource.Underlay(lan).key())
-                .doesNotContainKey(new FilterResource.Lan(lan).key());
-        assertThat(outside.filter()).containsKey(new FilterResource.Lan(lan).key());
+                .containsKey(new FilterResource.UnderlayPrefix(lan).key())
+                .doesNotContainKey(new FilterResource.LanPrefix(lan).key());
+        assertThat(outside.filter()).containsKey(new FilterResource.LanPrefix(lan).key());
     }
 }

@@ -186,7 +186,7 @@ class IncrementalPlannerProperties {
     void mergedCidrsEqualThoseMergedFromScratch(@ForAll long seed) {
         var random = new Random(seed);
         var prefixes = new TreeSet<Cidr>();
-        var incremental = new MergedCidrs();
+        var incremental = new IncrementalCidrMerger();
         for (int i = 0; i < 60; i++) {
             int bits = 1 + random.nextInt(3);
             var prefix = Cidr.parse("10.0.0.0/21").block(21 + bits, random.nextInt(1 << bits));

@@ -6,17 +6,17 @@ import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterMembership;
-import io.selvedge.model.ClusterProfile;
-import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.ExportedEdge;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordVersion;
+import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -114,7 +114,7 @@ public record OverlayCluster(
         return admission().controlAddress(listed(connector));
     }
 
-    public ClusterAdmission admission() {
+    public ClusterSetAdmission admission() {
         var base = keys.admission("all");
         return TestPayloads.admission(
                         base.name(),
@@ -177,7 +177,7 @@ public record OverlayCluster(
     /** Returns the view of this cluster's nodes after the given members have joined the host. */
     public View joined(List<OverlayCluster> members) {
         var membership =
-                new ClusterMembership(
+                new ClusterSetMembership(
                         HOST.keys.name(),
                         HOST.keys.root().key(),
                         true,
@@ -201,12 +201,13 @@ public record OverlayCluster(
     }
 
     /** Returns the record in which a connector reports its route to one cluster. */
-    public SignedRecord route(int connector, OverlayCluster to, ClusterRoutes.State state) {
+    public SignedRecord route(int connector, OverlayCluster to, RemoteClusterRoutes.State state) {
         var routes =
-                new TreeMap<>(Map.of(to.keys.name(), new ClusterRoutes.Route(state, "cloud1", 0)));
+                new TreeMap<>(
+                        Map.of(to.keys.name(), new RemoteClusterRoutes.Route(state, "cloud1", 0)));
         var subject = keys.subject(connector);
         return signer(connector)
-                .sign(subject, new Scope.OfNode(subject), VERSION, new ClusterRoutes(routes));
+                .sign(subject, new Scope.OfNode(subject), VERSION, new RemoteClusterRoutes(routes));
     }
 
     /** Returns a record of one of this cluster's nodes about itself. */
@@ -237,19 +238,20 @@ public record OverlayCluster(
         var members =
                 new TreeMap<>(
                         Map.of(
-                                ClusterAdmission.CLOUD_MEMBER,
+                                ClusterSetAdmission.CLOUD_MEMBER,
                                 translation.toExposed(podsOf(CONNECTOR, AGENT, STANDBY)),
                                 "edge1",
                                 translation.toExposed(podsOf(EDGE))));
         var connectors = List.of(listed(CONNECTOR), listed(STANDBY));
         return keys.sign(
                 keys.authority(),
-                new ClusterProfile("", "", keys.profile().trust(), connectors, members, false),
+                new MemberClusterProfile(
+                        "", "", keys.profile().trust(), connectors, members, false),
                 1);
     }
 
-    private ClusterProfile.Connector listed(int node) {
-        return new ClusterProfile.Connector(
+    private MemberClusterProfile.Connector listed(int node) {
+        return new MemberClusterProfile.Connector(
                 NAMES.get(node),
                 signer(node).key(),
                 Fabrics.ikeKey(keyNumber(node)),

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PeerPath;
@@ -64,7 +64,7 @@ class ChangeReporterTest {
                         Report.Tunnel.class,
                         tunnel -> {
                             assertThat(tunnel.peer()).isEqualTo(Fabrics.subject(2));
-                            assertThat(tunnel.stage()).isEqualTo(Stage.REMOVED);
+                            assertThat(tunnel.stage()).isEqualTo(TunnelStage.REMOVED);
                             assertThat(tunnel.cause().rule()).contains("community line");
                             assertThat(tunnel.cause().records()).isNotEmpty();
                         });
@@ -79,7 +79,7 @@ class ChangeReporterTest {
         assertThat(observe(PeerPath.PathType.RELAY))
                 .isEqualTo("RELAYED RELAY the relayed path is healthy");
         reporter.planned(plan(Map.of()));
-        assertThat(stages(reporter.planned(plan))).contains(Stage.PLANNED);
+        assertThat(stages(reporter.planned(plan))).contains(TunnelStage.PLANNED);
     }
 
     @Test
@@ -109,10 +109,10 @@ class ChangeReporterTest {
     void ignoresLeftoverSaOfRemovedTunnel() {
         reporter.planned(plan);
         assertThat(observe(PeerPath.PathType.DIRECT, up(1, "10.99.2.2"))).startsWith("ESTABLISHED");
-        assertThat(stages(reporter.planned(plan(Map.of())))).containsExactly(Stage.REMOVED);
+        assertThat(stages(reporter.planned(plan(Map.of())))).containsExactly(TunnelStage.REMOVED);
         assertThat(observe(PeerPath.PathType.DIRECT, up(1, "10.99.2.2"))).isEmpty();
         assertThat(observe(PeerPath.PathType.NONE)).isEmpty();
-        assertThat(stages(reporter.planned(plan))).containsExactly(Stage.PLANNED);
+        assertThat(stages(reporter.planned(plan))).containsExactly(TunnelStage.PLANNED);
         assertThat(observe(PeerPath.PathType.DIRECT, up(2, "10.99.2.2"))).startsWith("ESTABLISHED");
     }
 
@@ -265,10 +265,10 @@ class ChangeReporterTest {
                 IpAddress.parse(from),
                 500,
                 Duration.ZERO,
-                List.of(new IkeSa.Child(id, new TreeSet<>(), new TreeSet<>(), "c1", "c2", 0, 0)));
+                List.of(new IkeSa.ChildSa(id, new TreeSet<>(), new TreeSet<>(), "c1", "c2", 0, 0)));
     }
 
-    private static List<Stage> stages(List<Report> reports) {
+    private static List<TunnelStage> stages(List<Report> reports) {
         return reports.stream()
                 .filter(Report.Tunnel.class::isInstance)
                 .map(report -> ((Report.Tunnel) report).stage())

@@ -24,7 +24,7 @@ class JournalQuotasTest {
 
         for (int nonce = 1; nonce <= 3; nonce++) {
             other.answered(
-                    new ReportMessage.Hello(nonce, 0),
+                    new ReportMessage.OpenEpoch(nonce, 0),
                     new ReportAck.EpochOpened(isNew ? nonce : 1, 0, false));
         }
 
@@ -34,7 +34,7 @@ class JournalQuotasTest {
     private static int spendAll(JournalQuota quota) {
         int messages = 0;
         for (; !quota.isExhausted(Instant.EPOCH); messages++) {
-            quota.spend(new ReportMessage.Hello(1, 0));
+            quota.spend(new ReportMessage.OpenEpoch(1, 0));
         }
         return messages;
     }

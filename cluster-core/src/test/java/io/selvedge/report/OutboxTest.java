@@ -8,7 +8,7 @@ import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Gap;
 import io.selvedge.model.Report.PathKind;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
@@ -18,8 +18,8 @@ import io.selvedge.testing.TestKeys;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessage.Ack;
 import io.selvedge.wire.ReportMessage.Batch;
-import io.selvedge.wire.ReportMessage.Hello;
-import io.selvedge.wire.ReportMessage.Welcome;
+import io.selvedge.wire.ReportMessage.EpochOpened;
+import io.selvedge.wire.ReportMessage.OpenEpoch;
 import io.selvedge.wire.ReportMessageCodec;
 import java.time.Duration;
 import java.time.Instant;
@@ -49,7 +49,7 @@ class OutboxTest {
     void requestsEpochBeforeSendingReports() {
         outbox.add(decision(1), NOW);
         write();
-        assertThat(outbox.due(0)).containsExactly(new Hello(1, 0));
+        assertThat(outbox.due(0)).containsExactly(new OpenEpoch(1, 0));
         welcome(1, 1, 0, true);
         assertThat(outbox.due(0)).isEmpty();
         write();
@@ -311,7 +311,7 @@ class OutboxTest {
         outbox = open(true, 9);
         outbox.add(decision(5), NOW);
         write();
-        assertThat(outbox.due(0)).containsExactly(new Hello(9, 1));
+        assertThat(outbox.due(0)).containsExactly(new OpenEpoch(9, 1));
         welcome(9, 2, 2, false);
         write();
         var batch = batches(outbox.due(0)).getFirst();
@@ -353,7 +353,7 @@ class OutboxTest {
         write();
         ack(1, 100, 0);
         write();
-        assertThat(outbox.due(0)).containsExactly(new Hello(2, 1));
+        assertThat(outbox.due(0)).containsExactly(new OpenEpoch(2, 1));
         welcome(2, 7, 100, false);
         write();
         assertThat(outbox.status().epoch()).isEqualTo(7);
@@ -372,7 +372,7 @@ class OutboxTest {
 
     private void welcome(long nonce, long epoch, long previousUpTo, boolean first) {
         outbox.received(
-                new Welcome(
+                new EpochOpened(
                         TestKeys.signer(1).key(),
                         nonce,
                         epoch,
@@ -436,10 +436,10 @@ class OutboxTest {
     @Test
     void tunnelReportsAreDecisionsExceptRekeys() {
         var peer = new Subject("beijing", "edge2");
-        for (var stage : Stage.values()) {
+        for (var stage : TunnelStage.values()) {
             var weight =
                     new Report.Tunnel(peer, stage, PathKind.LAN, ReportCause.of("why")).weight();
-            assertThat(weight == Report.Weight.TELEMETRY).isEqualTo(stage == Stage.REKEYED);
+            assertThat(weight == Report.Priority.TELEMETRY).isEqualTo(stage == TunnelStage.REKEYED);
         }
     }
 }

@@ -12,7 +12,7 @@ import io.selvedge.model.TimestampedReport;
 import io.selvedge.report.ReceivedReportTracker.MissingRange;
 import io.selvedge.report.ReceivedReportTracker.NumberedReport;
 import io.selvedge.wire.ReportMessage.Batch;
-import io.selvedge.wire.ReportMessage.Hello;
+import io.selvedge.wire.ReportMessage.OpenEpoch;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ReceivedReportTrackerTest {
-    private final ReceivedReportTracker opened = ReceivedReportTracker.EMPTY.open(new Hello(5, 0));
+    private final ReceivedReportTracker opened =
+            ReceivedReportTracker.EMPTY.open(new OpenEpoch(5, 0));
 
     @Test
     void acceptsEachNumberOnceAndInOrder() {
@@ -41,8 +42,9 @@ class ReceivedReportTrackerTest {
     @Test
     void newEpochClosesPreviousEpoch() {
         var accepted = opened.accept(batch(1, 1, 1, 3)).next();
-        var next = accepted.open(new Hello(6, 1));
-        assertThat(next.receipt(new Hello(6, 1))).isEqualTo(new ReportAck.EpochOpened(2, 3, false));
+        var next = accepted.open(new OpenEpoch(6, 1));
+        assertThat(next.receipt(new OpenEpoch(6, 1)))
+                .isEqualTo(new ReportAck.EpochOpened(2, 3, false));
         assertThat(numbers(next.accept(batch(1, 1, 4, 4)))).isEmpty();
         assertThat(next.receipt(batch(1, 1, 4, 4))).isEqualTo(new ReportAck.Journaled(2, 0));
         assertThat(numbers(next.accept(batch(2, 1, 1, 2)))).containsExactly(1L, 2L);
@@ -50,14 +52,15 @@ class ReceivedReportTrackerTest {
 
     @Test
     void repeatedHelloIsIdempotent() {
-        var again = opened.open(new Hello(5, 0));
+        var again = opened.open(new OpenEpoch(5, 0));
         assertThat(again).isEqualTo(opened);
-        assertThat(again.receipt(new Hello(5, 0))).isEqualTo(new ReportAck.EpochOpened(1, 0, true));
+        assertThat(again.receipt(new OpenEpoch(5, 0)))
+                .isEqualTo(new ReportAck.EpochOpened(1, 0, true));
     }
 
     @Test
     void newEpochExceedsEpochKnownToNode() {
-        assertThat(ReceivedReportTracker.EMPTY.open(new Hello(1, 9)).epoch()).isEqualTo(10);
+        assertThat(ReceivedReportTracker.EMPTY.open(new OpenEpoch(1, 9)).epoch()).isEqualTo(10);
     }
 
     @Test
@@ -107,7 +110,7 @@ class ReceivedReportTrackerTest {
     void retainsOnlyLatestEpochs() {
         var inbox = opened;
         for (int nonce = 10; nonce < 10 + 2 * ReceivedReportTracker.EPOCHS_MAX; nonce++) {
-            inbox = inbox.open(new Hello(nonce, 0));
+            inbox = inbox.open(new OpenEpoch(nonce, 0));
         }
         assertThat(inbox.upTo())
                 .hasSize(ReceivedReportTracker.EPOCHS_MAX)

@@ -14,26 +14,26 @@ import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterMembership;
-import io.selvedge.model.ClusterProfile;
-import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetExport;
+import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.ExportedEdge;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
-import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalServicePods;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.PodAddresses;
-import io.selvedge.model.PolicyBucket;
-import io.selvedge.model.PolicyIndex;
+import io.selvedge.model.PolicySnapshotBucket;
+import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
+import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.RemoteEdgeTunnels;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
@@ -62,13 +62,13 @@ public final class Arbitraries {
                     Map.entry(Payload.TrustBundle.class, any(trustBundles())),
                     Map.entry(Payload.Roster.class, any(rosters())),
                     Map.entry(ServiceSpec.class, any(services())),
-                    Map.entry(LocalPods.class, any(localPods())),
+                    Map.entry(LocalServicePods.class, any(localPods())),
                     Map.entry(PeerLatencies.class, any(links())),
-                    Map.entry(ClusterMembership.class, any(memberships())),
-                    Map.entry(ClusterAdmission.class, any(admissions())),
-                    Map.entry(ClusterProfile.class, any(profiles())),
+                    Map.entry(ClusterSetMembership.class, any(memberships())),
+                    Map.entry(ClusterSetAdmission.class, any(admissions())),
+                    Map.entry(MemberClusterProfile.class, any(profiles())),
                     Map.entry(ExportedService.class, any(services().map(ExportedService::new))),
-                    Map.entry(ClusterRoutes.class, any(clusterRoutes())),
+                    Map.entry(RemoteClusterRoutes.class, any(clusterRoutes())),
                     Map.entry(ExportedEdge.class, any(exportedEdges())),
                     Map.entry(
                             RemoteEdgeTunnels.class,
@@ -78,8 +78,8 @@ public final class Arbitraries {
                                             .ofMaxSize(3)
                                             .map(each ->
                                                     new RemoteEdgeTunnels(new TreeSet<>(each))))),
-                    Map.entry(PolicyIndex.class, any(PolicyRecordArbitraries.indexes())),
-                    Map.entry(PolicyBucket.class, any(PolicyRecordArbitraries.buckets())),
+                    Map.entry(PolicySnapshotIndex.class, any(PolicyRecordArbitraries.indexes())),
+                    Map.entry(PolicySnapshotBucket.class, any(PolicyRecordArbitraries.buckets())),
                     Map.entry(NodePods.class, any(PolicyRecordArbitraries.nodePods())),
                     Map.entry(PodAddresses.class, any(PolicyRecordArbitraries.podAddresses())),
                     Map.entry(
@@ -136,7 +136,7 @@ public final class Arbitraries {
     public static Arbitrary<Scope> scopes() {
         return oneOf(
                 net.jqwik.api.Arbitraries.of(new Scope.Fabric(), new Scope.ClusterSet()),
-                names().map(Scope.OfCluster::new),
+                names().map(Scope.OfMemberCluster::new),
                 names().map(Scope.OfExports::new),
                 names().map(Scope.Site::new),
                 names().map(Scope.OfCommunity::new),
@@ -250,7 +250,7 @@ public final class Arbitraries {
     private static Arbitrary<AuthorityConstraints> constraints() {
         Arbitrary<AuthorityConstraints> ofSites =
                 Combinators.combine(sets(names()), sets(cidrs()), cidrs())
-                        .as(AuthorityConstraints.OfSites::new);
+                        .as(AuthorityConstraints.LimitedToSites::new);
         return oneOf(
                 net.jqwik.api.Arbitraries.of(new AuthorityConstraints.Unconstrained()), ofSites);
     }
@@ -271,7 +271,7 @@ public final class Arbitraries {
         var few = names().list().ofMaxSize(2);
         var attributes =
                 Combinators.combine(
-                                net.jqwik.api.Arbitraries.of(ServiceSpec.Condition.class),
+                                net.jqwik.api.Arbitraries.of(ServiceSpec.EndpointCondition.class),
                                 texts(),
                                 texts(),
                                 few,
@@ -320,7 +320,7 @@ public final class Arbitraries {
                         addresses().list().ofMaxSize(2),
                         sets(port),
                         integers().between(0, 86_400),
-                        net.jqwik.api.Arbitraries.of(ServiceSpec.Distribution.class),
+                        net.jqwik.api.Arbitraries.of(ServiceSpec.TrafficDistribution.class),
                         sets(pod),
                         options)
                 .as(ServiceSpec::new)
@@ -342,18 +342,18 @@ public final class Arbitraries {
                 .as(ClusterSetExport::new);
     }
 
-    private static Arbitrary<LocalPods> localPods() {
+    private static Arbitrary<LocalServicePods> localPods() {
         var entry =
                 Combinators.combine(
                                 names(),
                                 names(),
                                 addresses(),
-                                net.jqwik.api.Arbitraries.of(LocalPods.Claim.class),
+                                net.jqwik.api.Arbitraries.of(LocalServicePods.ReportedState.class),
                                 ports(),
                                 net.jqwik.api.Arbitraries.of(false, true))
-                        .as(LocalPods.Entry::new);
+                        .as(LocalServicePods.Entry::new);
         return Combinators.combine(sets(entry), net.jqwik.api.Arbitraries.of(false, true))
-                .as(LocalPods::new);
+                .as(LocalServicePods::new);
     }
 
     private static Arbitrary<PeerLatencies> links() {
@@ -363,7 +363,7 @@ public final class Arbitraries {
                 .map(distances -> new PeerLatencies(new TreeMap<>(distances)));
     }
 
-    private static Arbitrary<ClusterMembership> memberships() {
+    private static Arbitrary<ClusterSetMembership> memberships() {
         return Combinators.combine(
                         names(),
                         recordKeys(),
@@ -372,16 +372,16 @@ public final class Arbitraries {
                         sets(cidrs()),
                         sets(cidrs()),
                         ports())
-                .as(ClusterMembership::new);
+                .as(ClusterSetMembership::new);
     }
 
-    private static Arbitrary<ClusterAdmission> admissions() {
+    private static Arbitrary<ClusterSetAdmission> admissions() {
         var control =
                 integers()
                         .between(0, 1_023)
                         .map(index ->
-                                ClusterAdmission.CONTROL_RANGE.block(
-                                        ClusterAdmission.CONTROL_LENGTH, index));
+                                ClusterSetAdmission.CONTROL_RANGE.block(
+                                        ClusterSetAdmission.CONTROL_LENGTH, index));
         var communities = maps(names(), sets(names())).ofMaxSize(3).map(TreeMap::new);
         return Combinators.combine(
                         labels(),
@@ -395,7 +395,7 @@ public final class Arbitraries {
                 .flatAs((name, root, pods, reserved, cidr, namespaces, shared, removed) ->
                         sets(cidrs())
                                 .map(retained ->
-                                        new ClusterAdmission(
+                                        new ClusterSetAdmission(
                                                 name,
                                                 root,
                                                 pods,
@@ -410,7 +410,7 @@ public final class Arbitraries {
                                                 AddressTranslation.NONE)));
     }
 
-    private static Arbitrary<ClusterProfile> profiles() {
+    private static Arbitrary<MemberClusterProfile> profiles() {
         var connectors =
                 Combinators.combine(
                                 labels(),
@@ -419,11 +419,11 @@ public final class Arbitraries {
                                 integers().between(1, 0xfffe),
                                 addresses().list().ofMaxSize(3),
                                 integers().between(0, 0xffff))
-                        .as(ClusterProfile.Connector::new)
+                        .as(MemberClusterProfile.Connector::new)
                         .list()
                         .ofMaxSize(3)
-                        .uniqueElements(ClusterProfile.Connector::name)
-                        .uniqueElements(ClusterProfile.Connector::offset);
+                        .uniqueElements(MemberClusterProfile.Connector::name)
+                        .uniqueElements(MemberClusterProfile.Connector::offset);
         var members = maps(names(), sets(cidrs())).ofMaxSize(3).map(TreeMap::new);
         return Combinators.combine(
                         texts(),
@@ -432,7 +432,7 @@ public final class Arbitraries {
                         connectors,
                         members,
                         flags())
-                .as(ClusterProfile::new);
+                .as(MemberClusterProfile::new);
     }
 
     private static Arbitrary<ExportedEdge> exportedEdges() {
@@ -447,16 +447,16 @@ public final class Arbitraries {
                 .flatMap(edge -> net.jqwik.api.Arbitraries.of(edge, edge.withdrawn()));
     }
 
-    private static Arbitrary<ClusterRoutes> clusterRoutes() {
+    private static Arbitrary<RemoteClusterRoutes> clusterRoutes() {
         var routes =
                 Combinators.combine(
-                                net.jqwik.api.Arbitraries.of(ClusterRoutes.State.class),
+                                net.jqwik.api.Arbitraries.of(RemoteClusterRoutes.State.class),
                                 texts(),
                                 longs().greaterOrEqual(0))
-                        .as(ClusterRoutes.Route::new);
+                        .as(RemoteClusterRoutes.Route::new);
         return maps(names(), routes)
                 .ofMaxSize(3)
-                .map(each -> new ClusterRoutes(new TreeMap<>(each)));
+                .map(each -> new RemoteClusterRoutes(new TreeMap<>(each)));
     }
 
     private static Arbitrary<String> labels() {

@@ -26,8 +26,8 @@ import io.selvedge.model.NodePods;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PodSelector;
-import io.selvedge.model.PolicyBucket;
-import io.selvedge.model.PolicyIndex;
+import io.selvedge.model.PolicySnapshotBucket;
+import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.wire.PolicyCodec;
 import java.util.List;
@@ -42,24 +42,24 @@ import net.jqwik.api.Arbitrary;
 public final class PolicyRecordArbitraries {
     private PolicyRecordArbitraries() {}
 
-    static Arbitrary<PolicyIndex> indexes() {
+    static Arbitrary<PolicySnapshotIndex> indexes() {
         var entries =
-                combine(integers().between(1, 9), bytesOf(PolicyIndex.DIGEST_SIZE))
-                        .as(PolicyIndex.Entry::new);
+                combine(integers().between(1, 9), bytesOf(PolicySnapshotIndex.DIGEST_SIZE))
+                        .as(PolicySnapshotIndex.Entry::new);
         return combine(
                         net.jqwik.api.Arbitraries.of(true, false),
                         net.jqwik.api.Arbitraries.of(true, false),
                         longs().greaterOrEqual(0),
-                        sorted(integers().between(0, PolicyBucket.COUNT - 1), entries))
-                .as(PolicyIndex::new);
+                        sorted(integers().between(0, PolicySnapshotBucket.COUNT - 1), entries))
+                .as(PolicySnapshotIndex::new);
     }
 
-    static Arbitrary<PolicyBucket> buckets() {
+    static Arbitrary<PolicySnapshotBucket> buckets() {
         return combine(
-                        integers().between(0, PolicyBucket.COUNT - 1),
+                        integers().between(0, PolicySnapshotBucket.COUNT - 1),
                         integers().between(0, 9),
                         contents().map(PolicyCodec::encode).map(Bytes::of))
-                .as(PolicyBucket::new);
+                .as(PolicySnapshotBucket::new);
     }
 
     static Arbitrary<NodePods> nodePods() {
@@ -74,12 +74,12 @@ public final class PolicyRecordArbitraries {
                 .as(PodAddresses::new);
     }
 
-    public static Arbitrary<PolicyBucket.Content> contents() {
+    public static Arbitrary<PolicySnapshotBucket.Content> contents() {
         return combine(
                         few(policies()).map(all -> byId(all, NetworkPolicy::id)),
                         sorted(names(), sorted(names(), texts())),
                         pods())
-                .as(PolicyBucket.Content::new);
+                .as(PolicySnapshotBucket.Content::new);
     }
 
     private static Arbitrary<SortedMap<String, PodIdentity>> pods() {

@@ -4,12 +4,12 @@ package io.selvedge.testing;
 
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterMembership;
-import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
@@ -96,37 +96,38 @@ public record TestCluster(String name, int number, List<IpFamily> families) {
     }
 
     /** Returns this cluster's admission with {@code connector} and {@code edge1} in Communities. */
-    public ClusterAdmission admission(String... communities) {
+    public ClusterSetAdmission admission(String... communities) {
         var members = new TreeMap<String, SortedSet<String>>();
         Stream.of(communities)
-                .forEach(each -> members.put(each, setOf(ClusterAdmission.CLOUD_MEMBER, "edge1")));
+                .forEach(each ->
+                        members.put(each, setOf(ClusterSetAdmission.CLOUD_MEMBER, "edge1")));
         return TestPayloads.admission(
                 name,
                 root().key(),
                 ofFamilies(podCidr(), podCidrV6()),
                 setOf(SERVICES, FABRIC),
-                ClusterAdmission.CONTROL_RANGE.block(ClusterAdmission.CONTROL_LENGTH, number),
+                ClusterSetAdmission.CONTROL_RANGE.block(ClusterSetAdmission.CONTROL_LENGTH, number),
                 setOf(),
                 members,
                 false);
     }
 
-    public ClusterProfile profile() {
+    public MemberClusterProfile profile() {
         return profile(List.of(bundle(1, authority())), pods(1));
     }
 
-    public ClusterProfile profile(List<SignedRecord> trust, Cidr edgePods) {
+    public MemberClusterProfile profile(List<SignedRecord> trust, Cidr edgePods) {
         var connector =
-                new ClusterProfile.Connector(
+                new MemberClusterProfile.Connector(
                         "cloud1", signer(0).key(), ikeKey(0), 10, List.of(publicAddress()), 0);
-        return new ClusterProfile(
+        return new MemberClusterProfile(
                 "zone-" + number,
                 "china",
                 trust.stream().map(SignedRecord::bytes).toList(),
                 List.of(connector),
                 new TreeMap<>(
                         Map.of(
-                                ClusterAdmission.CLOUD_MEMBER,
+                                ClusterSetAdmission.CLOUD_MEMBER,
                                 ofFamilies(pods(0), podsV6(0)),
                                 "edge1",
                                 ofFamilies(edgePods, podsV6(1)))),
@@ -134,19 +135,22 @@ public record TestCluster(String name, int number, List<IpFamily> families) {
     }
 
     /** Signs an admission as the host. */
-    public SignedRecord admit(ClusterAdmission admission, long version) {
+    public SignedRecord admit(ClusterSetAdmission admission, long version) {
         return authority()
                 .sign(
-                        ClusterAdmission.subject(name, admission.name()),
+                        ClusterSetAdmission.subject(name, admission.name()),
                         new Scope.ClusterSet(),
                         version(version),
                         admission);
     }
 
     /** Signs a profile for this cluster's scope with any key. */
-    public SignedRecord sign(RecordSigner writer, ClusterProfile profile, long version) {
+    public SignedRecord sign(RecordSigner writer, MemberClusterProfile profile, long version) {
         return writer.sign(
-                ClusterProfile.subject(name), new Scope.OfCluster(name), version(version), profile);
+                MemberClusterProfile.subject(name),
+                new Scope.OfMemberCluster(name),
+                version(version),
+                profile);
     }
 
     public SignedRecord bundle(long version, RecordSigner... authorities) {
@@ -193,7 +197,7 @@ public record TestCluster(String name, int number, List<IpFamily> families) {
                                 new Subject(name, "membership"),
                                 new Scope.Fabric(),
                                 version(1),
-                                new ClusterMembership(
+                                new ClusterSetMembership(
                                         host.name,
                                         host.root().key(),
                                         true,

@@ -5,12 +5,12 @@ package io.selvedge.testing;
 import static io.selvedge.testing.TestCluster.BEIJING;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterMembership;
-import io.selvedge.model.ClusterProfile;
-import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.RecordVersion;
+import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -42,7 +42,7 @@ public final class TestConnectors {
     private final List<Integer> connectors;
     private final Map<Subject, IkeKey> keys = new HashMap<>();
     private final Map<TestCluster, List<IpAddress>> addresses = new HashMap<>();
-    private final Map<Subject, ClusterRoutes> reports = new HashMap<>();
+    private final Map<Subject, RemoteClusterRoutes> reports = new HashMap<>();
     private int publicPort;
 
     public TestConnectors(boolean twoConnectors) {
@@ -71,7 +71,7 @@ public final class TestConnectors {
     }
 
     /** Sets the record that a connector has published. */
-    public void setReport(TestCluster cluster, int node, ClusterRoutes routes) {
+    public void setReport(TestCluster cluster, int node, RemoteClusterRoutes routes) {
         reports.put(cluster.subject(node), routes);
     }
 
@@ -104,7 +104,7 @@ public final class TestConnectors {
                                 new Subject(own.name(), "membership"),
                                 new Scope.Fabric(),
                                 VERSION,
-                                new ClusterMembership(
+                                new ClusterSetMembership(
                                         BEIJING.name(),
                                         BEIJING.root().key(),
                                         true,
@@ -140,13 +140,13 @@ public final class TestConnectors {
                 own.root().key());
     }
 
-    private ClusterProfile profile(TestCluster cluster) {
+    private MemberClusterProfile profile(TestCluster cluster) {
         var base = cluster.profile();
         var publicAddresses = addresses.getOrDefault(cluster, List.of(cluster.publicAddress()));
         var listed =
                 connectors.stream()
                         .map(node ->
-                                new ClusterProfile.Connector(
+                                new MemberClusterProfile.Connector(
                                         name(node),
                                         cluster.signer(node).key(),
                                         key(cluster, node),
@@ -154,7 +154,7 @@ public final class TestConnectors {
                                         publicAddresses,
                                         publicPort))
                         .toList();
-        return new ClusterProfile(
+        return new MemberClusterProfile(
                 base.zone(), base.region(), base.trust(), listed, base.members(), false);
     }
 

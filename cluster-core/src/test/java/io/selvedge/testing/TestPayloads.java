@@ -7,7 +7,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudToEdgePolicy;
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.IkeKey;
@@ -79,7 +79,7 @@ public final class TestPayloads {
     }
 
     /** Returns an admission of generation 0, without retained CIDRs or translation. */
-    public static ClusterAdmission admission(
+    public static ClusterSetAdmission admission(
             String name,
             RecordPublicKey root,
             SortedSet<Cidr> podCidrs,
@@ -88,7 +88,7 @@ public final class TestPayloads {
             SortedSet<String> exportNamespaces,
             SortedMap<String, SortedSet<String>> communities,
             boolean removed) {
-        return new ClusterAdmission(
+        return new ClusterSetAdmission(
                 name,
                 root,
                 podCidrs,

@@ -4,8 +4,8 @@ package io.selvedge.testing;
 
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.List;
 import java.util.Map;
@@ -32,17 +32,17 @@ public record TranslatedCluster(TestCluster cluster, AddressTranslation translat
                 cluster.sign(cluster.authority(), profile(), version));
     }
 
-    public ClusterAdmission admission() {
+    public ClusterSetAdmission admission() {
         var plain = cluster.admission("all");
         return plain.withAddresses(
                 translation.toExposed(plain.podCidrs()), plain.retainedCidrs(), translation);
     }
 
-    private ClusterProfile profile() {
+    private MemberClusterProfile profile() {
         var plain = cluster.profile();
         var members = new TreeMap<>(plain.members());
         members.replaceAll((_, cidrs) -> translation.toExposed(cidrs));
-        return new ClusterProfile(
+        return new MemberClusterProfile(
                 plain.zone(), plain.region(), plain.trust(), plain.connectors(), members, false);
     }
 }

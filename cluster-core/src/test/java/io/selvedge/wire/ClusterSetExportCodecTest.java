@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 class ClusterSetExportCodecTest {
     @Test
-    void roundTripsExportsForOneAndBothZones() throws MalformedRecord {
+    void roundTripsExportsForOneAndBothZones() throws MalformedRecordException {
         var plain = till(pod(SHANGHAI, EDGE));
         var only = ExportedService.of(exported(plain, 7), plain.pods());
         var both = ExportedService.of(plain.withExport(export(7)), plain.pods());

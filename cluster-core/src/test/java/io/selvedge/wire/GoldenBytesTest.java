@@ -52,7 +52,7 @@ class GoldenBytesTest {
 
     @ParameterizedTest
     @MethodSource("payloads")
-    void recordsMatchGoldenBytes(Payload payload) throws IOException, MalformedRecord {
+    void recordsMatchGoldenBytes(Payload payload) throws IOException, MalformedRecordException {
         var scope = new Scope.OfNode(WireExamples.EDGE1);
         var version = new RecordVersion(1, 42);
 
@@ -67,7 +67,8 @@ class GoldenBytesTest {
     }
 
     @Test
-    void backboneAndPublicationFieldsMatchGoldenBytes() throws IOException, MalformedRecord {
+    void backboneAndPublicationFieldsMatchGoldenBytes()
+            throws IOException, MalformedRecordException {
         var payload = WireExamples.grant(List.of(Subject.parse("beijing/far")));
         var scope = new Scope.OfNode(WireExamples.EDGE1);
         var header =
@@ -88,7 +89,8 @@ class GoldenBytesTest {
     }
 
     @Test
-    void grantWithProofOfPossessionMatchesGoldenBytes() throws IOException, MalformedRecord {
+    void grantWithProofOfPossessionMatchesGoldenBytes()
+            throws IOException, MalformedRecordException {
         var payload = WireExamples.grantWithProof();
         var record =
                 SIGNER.sign(
@@ -105,7 +107,8 @@ class GoldenBytesTest {
 
     @ParameterizedTest
     @MethodSource("messages")
-    void gossipMessagesMatchGoldenBytes(GossipMessage message) throws IOException, MalformedRecord {
+    void gossipMessagesMatchGoldenBytes(GossipMessage message)
+            throws IOException, MalformedRecordException {
         var golden = golden(message.getClass().getSimpleName(), GossipCodec.encode(message));
 
         assertThat(GossipCodec.encode(message)).isEqualTo(golden);
@@ -117,7 +120,7 @@ class GoldenBytesTest {
 
     @ParameterizedTest
     @MethodSource("reports")
-    void reportsMatchGoldenBytes(Report report) throws IOException, MalformedRecord {
+    void reportsMatchGoldenBytes(Report report) throws IOException, MalformedRecordException {
         var reported = WireExamples.reported(report);
 
         var golden =
@@ -129,7 +132,8 @@ class GoldenBytesTest {
 
     @ParameterizedTest
     @MethodSource("reportMessages")
-    void reportMessagesMatchGoldenBytes(ReportMessage message) throws IOException, MalformedRecord {
+    void reportMessagesMatchGoldenBytes(ReportMessage message)
+            throws IOException, MalformedRecordException {
         var name = "Report" + message.getClass().getSimpleName();
 
         var golden = golden(name, ReportMessageCodec.encode(message));

@@ -35,7 +35,7 @@ class NetworkPolicyCodecTest {
             HTTP.toBuilder().setProtocol(UNKNOWN).build();
 
     @Test
-    void unknownPeerOrOperatorIsUnsupported() throws MalformedRecord {
+    void unknownPeerOrOperatorIsUnsupported() throws MalformedRecordException {
         var rule =
                 rule(1).addPeers(PolicyPeerProto.getDefaultInstance())
                         .addPeers(PolicyPeerProto.newBuilder().setPods(UNKNOWN_OPERATOR));
@@ -45,7 +45,7 @@ class NetworkPolicyCodecTest {
     }
 
     @Test
-    void unknownPortNeverWidensAcceptOrNarrowsDeny() throws MalformedRecord {
+    void unknownPortNeverWidensAcceptOrNarrowsDeny() throws MalformedRecordException {
         assertThat(decode(policy(2, rule(1).addPorts(UNKNOWN_PORT).addPorts(HTTP))).ports())
                 .containsExactly(new Port.Range(TransportProtocol.TCP, 80, 80));
         assertThat(decode(policy(2, rule(1).addPorts(PolicyPortProto.getDefaultInstance()))))
@@ -55,13 +55,13 @@ class NetworkPolicyCodecTest {
     }
 
     @Test
-    void unknownActionAcceptsNothing() throws MalformedRecord {
+    void unknownActionAcceptsNothing() throws MalformedRecordException {
         assertThat(decode(policy(1, rule(UNKNOWN)))).isEqualTo(closed(Action.DENY, "action"));
         assertThat(decode(policy(2, rule(UNKNOWN)))).isEqualTo(closed(Action.ACCEPT, "action"));
     }
 
     @Test
-    void unknownSubjectOrTierAcceptsNothing() throws MalformedRecord {
+    void unknownSubjectOrTierAcceptsNothing() throws MalformedRecordException {
         var unknownSubject = policy(2, rule(1)).setSubject(UNKNOWN_OPERATOR);
 
         assertThat(NetworkPolicyCodec.policy(unknownSubject.build()).subject().pods())
@@ -84,7 +84,7 @@ class NetworkPolicyCodecTest {
                 .setIngress(PolicyRulesProto.newBuilder().addRules(rule));
     }
 
-    private static Rule decode(NetworkPolicyProto.Builder proto) throws MalformedRecord {
+    private static Rule decode(NetworkPolicyProto.Builder proto) throws MalformedRecordException {
         var rules = NetworkPolicyCodec.policy(proto.build()).rules();
         return Objects.requireNonNull(rules.get(Direction.INGRESS)).getFirst();
     }

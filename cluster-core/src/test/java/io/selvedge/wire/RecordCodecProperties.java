@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
-import io.selvedge.model.PolicyBucket;
+import io.selvedge.model.PolicySnapshotBucket;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
 import io.selvedge.testing.Arbitraries;
@@ -19,34 +19,36 @@ import net.jqwik.api.Provide;
 
 class RecordCodecProperties {
     @Property(tries = 300)
-    void payloadRoundTrips(@ForAll("payloads") Payload payload) throws MalformedRecord {
+    void payloadRoundTrips(@ForAll("payloads") Payload payload) throws MalformedRecordException {
         var bytes = RecordCodec.payload(payload);
 
         assertThat(RecordCodec.payload(payload.type(), bytes)).isEqualTo(payload);
     }
 
     @Property(tries = 200)
-    void policyContentRoundTrips(@ForAll("contents") PolicyBucket.Content content)
-            throws MalformedRecord {
+    void policyContentRoundTrips(@ForAll("contents") PolicySnapshotBucket.Content content)
+            throws MalformedRecordException {
         assertThat(PolicyCodec.decode(PolicyCodec.encode(content))).isEqualTo(content);
     }
 
     @Property(tries = 200)
     void corruptPolicyContentThrowsOnlyMalformedRecord(
-            @ForAll("contents") PolicyBucket.Content content, @ForAll byte noise, @ForAll int at) {
+            @ForAll("contents") PolicySnapshotBucket.Content content,
+            @ForAll byte noise,
+            @ForAll int at) {
         byte[] bytes = PolicyCodec.encode(content);
         if (bytes.length > 0) {
             bytes[Math.floorMod(at, bytes.length)] = noise;
         }
         try {
             PolicyCodec.decode(bytes);
-        } catch (MalformedRecord malformed) {
+        } catch (MalformedRecordException malformed) {
             assertThat(malformed.field()).isNotEmpty();
         }
     }
 
     @Provide
-    Arbitrary<PolicyBucket.Content> contents() {
+    Arbitrary<PolicySnapshotBucket.Content> contents() {
         return PolicyRecordArbitraries.contents();
     }
 
@@ -55,17 +57,17 @@ class RecordCodecProperties {
             @ForAll("headers") RecordHeader header,
             @ForAll("payloadBytes") Bytes payload,
             @ForAll("signatures") Bytes signature)
-            throws MalformedRecord {
+            throws MalformedRecordException {
         var body = RecordCodec.body(header, payload);
 
         var parts = RecordCodec.parse(RecordCodec.record(body, signature));
 
-        assertThat(parts).isEqualTo(new RecordCodec.Parts(header, payload, body, signature));
+        assertThat(parts).isEqualTo(new RecordCodec.ParsedFields(header, payload, body, signature));
     }
 
     /**
-     * Decoding arbitrary bytes either succeeds or throws {@code MalformedRecord}. It never throws
-     * another exception.
+     * Decoding arbitrary bytes either succeeds or throws {@code MalformedRecordException}. It never
+     * throws another exception.
      */
     @Property(tries = 500)
     void corruptPayloadThrowsOnlyMalformedRecord(
@@ -77,7 +79,7 @@ class RecordCodecProperties {
         for (int type = 1; type <= RecordType.REMOTE_EDGE_TUNNELS.number(); type++) {
             try {
                 RecordCodec.payload(new RecordType(type), Bytes.of(bytes));
-            } catch (MalformedRecord malformed) {
+            } catch (MalformedRecordException malformed) {
                 assertThat(malformed.field()).isNotEmpty();
             }
         }

@@ -23,7 +23,7 @@ class ReportCodecTest {
     private static final HlcProto HLC = HlcProto.newBuilder().setMillis(7).build();
 
     @Test
-    void preservesUnknownReportType() throws MalformedRecord {
+    void preservesUnknownReportType() throws MalformedRecordException {
         var newer = Bytes.ofHex("0801" + "12020807" + "fa010178");
         var read = ReportCodec.decode(newer);
         assertThat(read.report()).isEqualTo(new Report.Unknown(newer));
@@ -32,7 +32,7 @@ class ReportCodecTest {
     }
 
     @Test
-    void decodesUnknownStageAsUnknownReport() throws MalformedRecord {
+    void decodesUnknownStageAsUnknownReport() throws MalformedRecordException {
         var tunnel = TunnelProto.newBuilder().setPeer("beijing/edge1").setStage(9).setPathKind(1);
         var bytes =
                 Bytes.of(
@@ -45,7 +45,7 @@ class ReportCodecTest {
     }
 
     @Test
-    void decodesUnknownHealthAsUnknownReport() throws MalformedRecord {
+    void decodesUnknownHealthAsUnknownReport() throws MalformedRecordException {
         var proto =
                 TimestampedReportProto.newBuilder()
                         .setHlc(HLC)
@@ -62,12 +62,12 @@ class ReportCodecTest {
                         "0801" + "1202" + "08ff",
                         "120208074200",
                         "12020807" + "1a030a01ff")) {
-            assertThatExceptionOfType(MalformedRecord.class)
+            assertThatExceptionOfType(MalformedRecordException.class)
                     .as(hex)
                     .isThrownBy(() -> ReportCodec.decode(Bytes.ofHex(hex)));
         }
         for (var hex : List.of("", "1200", "12061000180022")) {
-            assertThatExceptionOfType(MalformedRecord.class)
+            assertThatExceptionOfType(MalformedRecordException.class)
                     .as(hex)
                     .isThrownBy(() -> ReportMessageCodec.decode(Bytes.ofHex(hex)));
         }

@@ -11,7 +11,7 @@ import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.TrustBundle.Authority;
@@ -53,14 +53,14 @@ final class WireExamples {
                 trustBundle(),
                 roster(),
                 service(),
-                new LocalPods(
+                new LocalServicePods(
                         new TreeSet<>(
                                 List.of(
-                                        new LocalPods.Entry(
+                                        new LocalServicePods.Entry(
                                                 "shop/till",
                                                 "till-0",
                                                 address("10.244.1.7"),
-                                                LocalPods.Claim.GONE,
+                                                LocalServicePods.ReportedState.GONE,
                                                 1_798_000_000,
                                                 false))),
                         true),
@@ -77,7 +77,7 @@ final class WireExamples {
                                 new AuthorityConstraints.Unconstrained()),
                         new Authority(
                                 RecordPublicKey.ofHex("44".repeat(32)),
-                                new AuthorityConstraints.OfSites(
+                                new AuthorityConstraints.LimitedToSites(
                                         new TreeSet<>(List.of("plant-a")),
                                         cidrs("10.244.16.0/20"),
                                         Cidr.parse("100.71.16.0/20")))));
@@ -90,7 +90,7 @@ final class WireExamples {
                 List.of(address("10.96.7.7")),
                 new TreeSet<>(List.of(new ServiceSpec.Port("http", "TCP", 80, 8080, 30080))),
                 600,
-                ServiceSpec.Distribution.NEAREST,
+                ServiceSpec.TrafficDistribution.NEAREST,
                 new TreeSet<>(
                         List.of(
                                 new ServiceSpec.Pod(
@@ -110,15 +110,15 @@ final class WireExamples {
         var listed = new GossipMessage.ListedRecord(hash, new RecordVersion(1, 7), hash);
         return Stream.of(
                 new GossipMessage.Summary(eight, Bytes.EMPTY, hash),
-                new GossipMessage.Agreed(hash),
-                new GossipMessage.Interests(false, eight, null, eight, eight),
-                new GossipMessage.Buckets(scope, 3, 2, Bytes.ofLongs(0, -1)),
-                new GossipMessage.Digests(
+                new GossipMessage.SummaryMatched(hash),
+                new GossipMessage.ReplicatedScopeList(false, eight, null, eight, eight),
+                new GossipMessage.BucketDigests(scope, 3, 2, Bytes.ofLongs(0, -1)),
+                new GossipMessage.ScopeDigests(
                         eight, null, List.of(new GossipMessage.ScopeDigest(scope, hash))),
-                new GossipMessage.Listing(scope, null, hash, List.of(listed)),
+                new GossipMessage.VersionListing(scope, null, hash, List.of(listed)),
                 new GossipMessage.Push(List.of(Bytes.ofHex("0a00"), Bytes.EMPTY)),
                 new GossipMessage.Pull(scope, List.of(hash)),
-                new GossipMessage.Detour());
+                new GossipMessage.RelayFallbackNotice());
     }
 
     static Stream<Report> reports() {
@@ -128,7 +128,7 @@ final class WireExamples {
         return Stream.of(
                 new Report.Started(cause),
                 new Report.PlanChanged(3, 1, cause),
-                new Report.Tunnel(CLOUD1, Report.Stage.RELAYED, Report.PathKind.RELAY, cause),
+                new Report.Tunnel(CLOUD1, Report.TunnelStage.RELAYED, Report.PathKind.RELAY, cause),
                 new Report.RecordRejected("100.71.0.12", 7, cause),
                 new Report.DriftRepaired("nft", 2, cause),
                 new Report.Gap(
@@ -145,14 +145,14 @@ final class WireExamples {
         var key = RecordPublicKey.ofHex("11".repeat(32));
         var now = new HybridTimestamp(1_772_366_400_000L, 3);
         return Stream.of(
-                new ReportMessage.Hello(-2, 4),
+                new ReportMessage.OpenEpoch(-2, 4),
                 new ReportMessage.Batch(
                         5,
                         2,
                         7,
                         // Only the reports that existed when the golden file was written.
                         reports().limit(6).map(report -> reported(report)).toList()),
-                new ReportMessage.Welcome(key, -2, 5, 9, true, now),
+                new ReportMessage.EpochOpened(key, -2, 5, 9, true, now),
                 new ReportMessage.Ack(key, 5, 12, now));
     }
 

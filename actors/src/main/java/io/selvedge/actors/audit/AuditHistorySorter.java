@@ -29,12 +29,12 @@ final class AuditHistorySorter {
     private AuditHistorySorter() {}
 
     /** Tracks the most recent history entries that one node of a tunnel reported. */
-    private static final class End {
+    private static final class TunnelEndTracker {
         int planned = -1;
         int removed = -1;
         HistoryEntry last;
 
-        End(HistoryEntry last) {
+        TunnelEndTracker(HistoryEntry last) {
             this.last = last;
         }
     }
@@ -42,14 +42,14 @@ final class AuditHistorySorter {
     static List<HistoryEntry> of(Collection<HistoryEntry> entries) {
         var byTime = entries.stream().sorted(BY_TIME).toList();
         var ordered = new ArrayList<HistoryEntry>();
-        var ends = new HashMap<String, End>();
+        var ends = new HashMap<String, TunnelEndTracker>();
         for (int i = 0; i < byTime.size(); i++) {
             var entry = byTime.get(i);
             ordered.add(entry);
             if (entry.reporter() == null) {
                 continue; // The entry is a decision of the authority, not a node's report.
             }
-            var own = ends.computeIfAbsent(entry.reporter(), _ -> new End(entry));
+            var own = ends.computeIfAbsent(entry.reporter(), _ -> new TunnelEndTracker(entry));
             own.last = entry;
             switch (entry.event()) {
                 case PLANNED -> own.planned = i;

@@ -8,8 +8,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.model.ReportCause;
 
 /**
- * Converts {@link AuditFact}, {@link ReportCause} and {@link AuditCheckpoint} values to and from
- * the JSON that is stored in the database.
+ * Converts {@link AuditFact}, {@link ReportCause} and {@link ExpiredEventsCheckpoint} values to and
+ * from the JSON that is stored in the database.
  */
 final class AuditJson {
     private static final ObjectMapper MAPPER =
@@ -25,12 +25,12 @@ final class AuditJson {
         return read(json, ReportCause.class);
     }
 
-    static AuditCheckpoint checkpoint(String json) {
-        return read(json, AuditCheckpoint.class);
+    static ExpiredEventsCheckpoint checkpoint(String json) {
+        return read(json, ExpiredEventsCheckpoint.class);
     }
 
-    static String text(AuditCheckpoint checkpoint) {
-        return write(checkpoint, AuditCheckpoint.class);
+    static String text(ExpiredEventsCheckpoint checkpoint) {
+        return write(checkpoint, ExpiredEventsCheckpoint.class);
     }
 
     static String text(AuditFact fact) {
@@ -45,7 +45,7 @@ final class AuditJson {
         try {
             return MAPPER.readValue(json, type);
         } catch (JsonProcessingException unreadable) {
-            throw new AuditUnavailable(unreadable);
+            throw new AuditUnavailableException(unreadable);
         }
     }
 

@@ -19,7 +19,7 @@ import io.selvedge.actors.entity.PolicyEntityIds;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.actors.persistence.ProjectionSlice;
-import io.selvedge.membership.ClusterComponent;
+import io.selvedge.membership.AkkaClusterComponent;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -32,7 +32,7 @@ import java.util.stream.Stream;
  * projection runs on one cloud node and fails over to another. Rows and offsets commit in one
  * transaction, so every event is recorded exactly once.
  */
-public final class AuditProjections implements ClusterComponent {
+public final class AuditProjections implements AkkaClusterComponent {
     /**
      * The maximum number of events that a projection writes in one transaction. A smaller batch is
      * written when the batch timeout expires.
@@ -57,23 +57,23 @@ public final class AuditProjections implements ClusterComponent {
     /**
      * The input of one audit projection: one partition (slice) of the events of one entity kind.
      */
-    record Source(EntityKind kind, ProjectionSlice slice) {
-        static final List<Source> ALL =
+    record ProjectionSource(EntityKind kind, ProjectionSlice slice) {
+        static final List<ProjectionSource> ALL =
                 Stream.of(EntityKind.values())
                         .filter(kind -> kind != EntityKind.POLICY)
                         .map(PersistenceIds::taggedAs)
                         .distinct()
                         .flatMap(kind ->
                                 ProjectionSlice.all().stream()
-                                        .map(slice -> new Source(kind, slice)))
+                                        .map(slice -> new ProjectionSource(kind, slice)))
                         .toList();
 
         /**
          * The history of network policies. It runs in a separate process, because the length of
          * {@link #ALL} must be the same in all releases that run in one Akka cluster.
          */
-        static final Source POLICIES =
-                new Source(
+        static final ProjectionSource POLICIES =
+                new ProjectionSource(
                         EntityKind.POLICY,
                         ProjectionSlice.of(PersistenceIds.of(PolicyEntityIds.HISTORY)));
 
@@ -119,11 +119,11 @@ public final class AuditProjections implements ClusterComponent {
     }
 
     private void start(ActorSystem<?> system) {
-        start(system, NAME, Source.ALL);
-        start(system, NAME + "-policies", List.of(Source.POLICIES));
+        start(system, NAME, ProjectionSource.ALL);
+        start(system, NAME + "-policies", List.of(ProjectionSource.POLICIES));
     }
 
-    private void start(ActorSystem<?> system, String name, List<Source> sources) {
+    private void start(ActorSystem<?> system, String name, List<ProjectionSource> sources) {
         ShardedDaemonProcess.get(system)
                 .init(
                         ProjectionBehavior.Command.class,
@@ -134,7 +134,8 @@ public final class AuditProjections implements ClusterComponent {
                         Optional.of(ProjectionBehavior.stopMessage()));
     }
 
-    Behavior<ProjectionBehavior.Command> projection(ActorSystem<?> system, Source source) {
+    Behavior<ProjectionBehavior.Command> projection(
+            ActorSystem<?> system, ProjectionSource source) {
         var events =
                 EventSourcedProvider.<Object>eventsByTag(
                         system, JdbcReadJournal.Identifier(), source.tag());
@@ -143,7 +144,7 @@ public final class AuditProjections implements ClusterComponent {
                                 ProjectionId.of(NAME, source.tag()),
                                 events,
                                 journal::session,
-                                () -> new AuditHandler(system),
+                                () -> new AuditProjectionHandler(system),
                                 system)
                         .withGroup(BATCH_SIZE, BATCH_TIMEOUT)
                         .withRestartBackoff(BACKOFF_MIN, BACKOFF_MAX, 0.2));

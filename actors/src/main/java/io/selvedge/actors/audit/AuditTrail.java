@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Times come from the fabric's hybrid logical clock, so an event that a node reports hours later
  * appears at the time when it happened. Results lag the journal by about a second. Implementations
- * are thread-safe. Methods may block on the database and throw {@link AuditUnavailable} if it
- * fails.
+ * are thread-safe. Methods may block on the database and throw {@link AuditUnavailableException} if
+ * it fails.
  */
 public interface AuditTrail {
     /** The maximum number of history entries that one query returns. */
@@ -27,7 +27,7 @@ public interface AuditTrail {
     /**
      * Returns the status at a past time.
      *
-     * @throws AuditExpired if events that describe that time have expired
+     * @throws AuditExpiredException if events that describe that time have expired
      */
     FabricStatus statusAt(Instant moment);
 

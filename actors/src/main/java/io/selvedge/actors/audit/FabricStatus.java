@@ -86,12 +86,12 @@ public record FabricStatus(
             TunnelHealth state,
             Instant since,
             boolean backbone,
-            List<End> ends,
+            List<TunnelEnd> ends,
             @Nullable String cause,
             @Nullable Instant until) {}
 
     /** The state of a tunnel as reported by one of its two nodes. */
-    public record End(
+    public record TunnelEnd(
             String reporter,
             TunnelHealth state,
             String detail,

@@ -3,10 +3,10 @@
 package io.selvedge.actors.audit;
 
 import io.selvedge.actors.audit.FabricStatus.Community;
-import io.selvedge.actors.audit.FabricStatus.End;
 import io.selvedge.actors.audit.FabricStatus.Node;
 import io.selvedge.actors.audit.FabricStatus.Service;
 import io.selvedge.actors.audit.FabricStatus.Tunnel;
+import io.selvedge.actors.audit.FabricStatus.TunnelEnd;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.model.Role;
 import io.selvedge.model.ServiceRecordSplitter;
@@ -38,7 +38,8 @@ final class FabricStatusBuilder {
      *
      * @param until the time at which the value was replaced, or null; needed only for health
      */
-    record DatedFact(EntityId entity, Instant since, AuditFact fact, @Nullable Instant until) {}
+    record TimestampedFact(
+            EntityId entity, Instant since, AuditFact fact, @Nullable Instant until) {}
 
     /** The facts about one node id, which need not belong to a declared node. */
     private static final class NodeFacts {
@@ -63,25 +64,25 @@ final class FabricStatusBuilder {
     }
 
     /** A tunnel with a number that sorts it by the names of its nodes. */
-    private record RankedTunnel(long rank, Tunnel tunnel) {}
+    private record SortableTunnel(long rank, Tunnel tunnel) {}
 
     /** One node's report about a tunnel. */
-    private record EndReport(NodeFacts node, End end, boolean undated) {}
+    private record TunnelEndReport(NodeFacts node, TunnelEnd end, boolean undated) {}
 
     /** An unhealthy node knows the cause, whereas its peer sees only that no reply arrives. */
-    private static final Comparator<EndReport> BEST_CAUSE_FIRST =
-            Comparator.comparing((EndReport each) -> !each.node().health.hasFault())
+    private static final Comparator<TunnelEndReport> BEST_CAUSE_FIRST =
+            Comparator.comparing((TunnelEndReport each) -> !each.node().health.hasFault())
                     .thenComparing(each -> each.end().state())
                     .thenComparing(each -> each.end().since())
                     .thenComparing(each -> each.node().id);
 
     private final Map<String, NodeFacts> nodes = new LinkedHashMap<>();
-    private final Map<String, List<DatedFact>> tunnels = new LinkedHashMap<>();
-    private final List<DatedFact> communities = new ArrayList<>();
+    private final Map<String, List<TimestampedFact>> tunnels = new LinkedHashMap<>();
+    private final List<TimestampedFact> communities = new ArrayList<>();
     private final SortedMap<String, Service> services = new TreeMap<>();
     private AuditFact.@Nullable OfFabric fabric;
 
-    void add(DatedFact dated) {
+    void add(TimestampedFact dated) {
         var id = dated.entity().id();
         switch (dated.fact()) {
             case AuditFact.TunnelEnd _ -> factsOfTunnel(id).add(dated);
@@ -132,7 +133,7 @@ final class FabricStatusBuilder {
             byName.get(rank).rank = rank;
         }
         // The tunnels come first, because they show which nodes are unreachable.
-        var ranked = new ArrayList<RankedTunnel>(tunnels.size());
+        var ranked = new ArrayList<SortableTunnel>(tunnels.size());
         tunnels.forEach((id, facts) -> addTunnel(id, facts, ranked));
         ranked.sort((a, b) -> Long.compare(a.rank(), b.rank()));
         var nodeList = new ArrayList<Node>(nodes.size());
@@ -147,7 +148,7 @@ final class FabricStatusBuilder {
                 moment,
                 fabric,
                 nodeList,
-                ranked.stream().map(RankedTunnel::tunnel).toList(),
+                ranked.stream().map(SortableTunnel::tunnel).toList(),
                 communities.stream()
                         .flatMap(each -> community(each, removedNames))
                         .sorted(Comparator.comparing(Community::name))
@@ -164,7 +165,7 @@ final class FabricStatusBuilder {
         return nodes.computeIfAbsent(id, NodeFacts::new);
     }
 
-    private List<DatedFact> factsOfTunnel(String id) {
+    private List<TimestampedFact> factsOfTunnel(String id) {
         return tunnels.computeIfAbsent(id, _ -> new ArrayList<>(2));
     }
 
@@ -199,7 +200,7 @@ final class FabricStatusBuilder {
      * nodes are currently declared. This filters out the tunnels of removed nodes, which never
      * report that their tunnels are gone, and tunnels to reported peers that never existed.
      */
-    private void addTunnel(String id, List<DatedFact> facts, List<RankedTunnel> result) {
+    private void addTunnel(String id, List<TimestampedFact> facts, List<SortableTunnel> result) {
         int separator = id.indexOf('|');
         var a = separator < 0 ? null : declared(id.substring(0, separator));
         var b = declared(id.substring(separator + 1));
@@ -221,7 +222,7 @@ final class FabricStatusBuilder {
         }
         var one = first.end();
         var other = last.end();
-        EndReport best = null;
+        TunnelEndReport best = null;
         Instant since;
         if (one.cause() != null && other.cause() != null) {
             best = BEST_CAUSE_FIRST.compare(first, last) <= 0 ? first : last;
@@ -242,17 +243,19 @@ final class FabricStatusBuilder {
                         ofLow == null || ofHigh == null ? List.of(one) : List.of(one, other),
                         best == null ? null : best.node().name + ": " + best.end().cause(),
                         best == null ? null : best.end().until());
-        result.add(new RankedTunnel(((long) low.rank << Integer.SIZE) | high.rank, tunnel));
+        result.add(new SortableTunnel(((long) low.rank << Integer.SIZE) | high.rank, tunnel));
     }
 
     /** Returns what a node has reported about a tunnel, or null if it has reported no path. */
-    private static @Nullable EndReport report(NodeFacts node, List<DatedFact> facts) {
-        End path = null;
+    private static @Nullable TunnelEndReport report(NodeFacts node, List<TimestampedFact> facts) {
+        TunnelEnd path = null;
         FabricStatus.Health health = null;
         boolean undated = false;
         for (var dated : facts) {
             if (dated.fact() instanceof AuditFact.TunnelEnd end && node.id.equals(end.reporter())) {
-                path = new End(node.name, end.health(), end.detail(), dated.since(), null, null);
+                path =
+                        new TunnelEnd(
+                                node.name, end.health(), end.detail(), dated.since(), null, null);
                 undated = end.undated();
             } else if (dated.fact() instanceof AuditFact.Health reported
                     && node.id.equals(reported.reporter())) {
@@ -261,10 +264,10 @@ final class FabricStatusBuilder {
         }
         return path == null
                 ? null
-                : new EndReport(node, ReportedHealth.applyTo(path, health), undated);
+                : new TunnelEndReport(node, ReportedHealth.applyTo(path, health), undated);
     }
 
-    private static @Nullable End failure(@Nullable EndReport report) {
+    private static @Nullable TunnelEnd failure(@Nullable TunnelEndReport report) {
         return report != null && ReportedHealth.isFailure(report.end()) ? report.end() : null;
     }
 
@@ -273,7 +276,7 @@ final class FabricStatusBuilder {
      * that report merely confirms the state that the peer had already reported, returns the time of
      * the peer's report instead.
      */
-    private static Instant since(EndReport earlier, EndReport later) {
+    private static Instant since(TunnelEndReport earlier, TunnelEndReport later) {
         boolean confirms = later.undated() && later.end().state() == earlier.end().state();
         return (confirms ? earlier : later).end().since();
     }
@@ -294,7 +297,7 @@ final class FabricStatusBuilder {
                 && Collections.disjoint(a.communities(), b.communities());
     }
 
-    private Stream<Community> community(DatedFact dated, Map<String, String> removedNames) {
+    private Stream<Community> community(TimestampedFact dated, Map<String, String> removedNames) {
         return dated.fact() instanceof AuditFact.OfCommunity(var members)
                 ? Stream.of(
                         new Community(

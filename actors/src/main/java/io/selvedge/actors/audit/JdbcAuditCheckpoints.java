@@ -13,8 +13,8 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes each entity's {@link AuditCheckpoint}, using a connection that the caller owns.
- * Checkpoints are rows of the journal's snapshot table, with ids such as {@code
+ * Reads and writes each entity's {@link ExpiredEventsCheckpoint}, using a connection that the
+ * caller owns. Checkpoints are rows of the journal's snapshot table, with ids such as {@code
  * Audit|Node|beijing/uid-1}. They are therefore part of every backup, and they survive a rebuild of
  * the audit tables.
  */
@@ -27,7 +27,7 @@ record JdbcAuditCheckpoints(Connection connection) {
     /** The id of Akka's JSON serializer. Akka never reads these rows. */
     private static final int JSON_SERIALIZER = 31;
 
-    AuditCheckpoint of(EntityId entity) throws SQLException {
+    ExpiredEventsCheckpoint of(EntityId entity) throws SQLException {
         return read(id(entity));
     }
 
@@ -37,12 +37,13 @@ record JdbcAuditCheckpoints(Connection connection) {
     }
 
     /** Replaces an entity's checkpoint. The caller's transaction must exclude other writers. */
-    void save(EntityId entity, AuditCheckpoint checkpoint) throws SQLException {
+    void save(EntityId entity, ExpiredEventsCheckpoint checkpoint) throws SQLException {
         write(id(entity), checkpoint);
         if (checkpoint.millis() > read(LATEST).millis()) {
             write(
                     LATEST,
-                    new AuditCheckpoint(1, checkpoint.millis(), 0, AuditCheckpoint.NONE.parts()));
+                    new ExpiredEventsCheckpoint(
+                            1, checkpoint.millis(), 0, ExpiredEventsCheckpoint.NONE.parts()));
         }
     }
 
@@ -50,13 +51,15 @@ record JdbcAuditCheckpoints(Connection connection) {
         return PREFIX + PersistenceIds.of(entity).id();
     }
 
-    private AuditCheckpoint read(String id) throws SQLException {
+    private ExpiredEventsCheckpoint read(String id) throws SQLException {
         var sql = "SELECT snapshot_payload FROM snapshot WHERE persistence_id = ?";
         var found = Sql.query(connection, sql, row -> new String(row.getBytes(1), UTF_8), id);
-        return found.isEmpty() ? AuditCheckpoint.NONE : AuditJson.checkpoint(found.getFirst());
+        return found.isEmpty()
+                ? ExpiredEventsCheckpoint.NONE
+                : AuditJson.checkpoint(found.getFirst());
     }
 
-    private void write(String id, AuditCheckpoint checkpoint) throws SQLException {
+    private void write(String id, ExpiredEventsCheckpoint checkpoint) throws SQLException {
         Sql.update(connection, "DELETE FROM snapshot WHERE persistence_id = ?", id);
         Sql.update(
                 connection,
@@ -66,7 +69,7 @@ record JdbcAuditCheckpoints(Connection connection) {
                 checkpoint.sequence(),
                 checkpoint.millis(),
                 JSON_SERIALIZER,
-                "AuditCheckpoint",
+                "ExpiredEventsCheckpoint",
                 AuditJson.text(checkpoint).getBytes(UTF_8));
     }
 }

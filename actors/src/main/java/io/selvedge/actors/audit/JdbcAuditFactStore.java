@@ -26,7 +26,7 @@ final class JdbcAuditFactStore implements AutoCloseable {
     private final PreparedStatement delete;
     private final PreparedStatement insert;
 
-    private record Interval(long begins, long ends, @Nullable AuditFact fact) {}
+    private record ValidityInterval(long begins, long ends, @Nullable AuditFact fact) {}
 
     JdbcAuditFactStore(Connection connection) throws SQLException {
         before =
@@ -85,21 +85,23 @@ final class JdbcAuditFactStore implements AutoCloseable {
                 Sql.bind(update, begins, node, kind, id, part, interval.begins()).executeUpdate();
             }
         }
-        insert(event.entity(), part, new Interval(begins, ends, change.after(previous)));
+        insert(event.entity(), part, new ValidityInterval(begins, ends, change.after(previous)));
     }
 
     /** Stores the values of a checkpoint. Their parts must not have a value yet. */
-    void restore(EntityId entity, AuditCheckpoint checkpoint) throws SQLException {
+    void restore(EntityId entity, ExpiredEventsCheckpoint checkpoint) throws SQLException {
         for (var part : checkpoint.parts().entrySet()) {
             var value = part.getValue();
             insert(
                     entity,
                     part.getKey(),
-                    new Interval(value.begins(), RelationalIntervalTree.NEVER, value.fact()));
+                    new ValidityInterval(
+                            value.begins(), RelationalIntervalTree.NEVER, value.fact()));
         }
     }
 
-    private void insert(EntityId entity, String part, Interval interval) throws SQLException {
+    private void insert(EntityId entity, String part, ValidityInterval interval)
+            throws SQLException {
         var fact = interval.fact();
         Sql.bind(
                         insert,
@@ -119,9 +121,9 @@ final class JdbcAuditFactStore implements AutoCloseable {
                 : RelationalIntervalTree.of(begins, ends);
     }
 
-    private Interval interval(ResultSet row) throws SQLException {
+    private ValidityInterval interval(ResultSet row) throws SQLException {
         var fact = row.getString(3);
-        return new Interval(
+        return new ValidityInterval(
                 row.getLong(1), row.getLong(2), fact == null ? null : AuditJson.fact(fact));
     }
 

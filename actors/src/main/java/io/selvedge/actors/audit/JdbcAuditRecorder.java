@@ -29,7 +29,7 @@ public final class JdbcAuditRecorder {
     private final Connection connection;
 
     /** Caches the last recorded position of each entity that was looked up since the last write. */
-    private final Map<EntityId, Position> positions = new HashMap<>();
+    private final Map<EntityId, RecordedPosition> positions = new HashMap<>();
 
     /**
      * The position up to which an entity's events are recorded in the audit tables.
@@ -37,11 +37,11 @@ public final class JdbcAuditRecorder {
      * @param happened the latest time of any recorded event, which is not necessarily the time of
      *     the last event
      */
-    record Position(long sequence, HybridTimestamp happened) {
-        static final Position NONE = new Position(0, HybridTimestamp.ZERO);
+    record RecordedPosition(long sequence, HybridTimestamp happened) {
+        static final RecordedPosition NONE = new RecordedPosition(0, HybridTimestamp.ZERO);
 
-        Position advance(HistoryEntry next) {
-            return new Position(next.sequence(), happened.max(next.happened()));
+        RecordedPosition advance(HistoryEntry next) {
+            return new RecordedPosition(next.sequence(), happened.max(next.happened()));
         }
     }
 
@@ -57,7 +57,7 @@ public final class JdbcAuditRecorder {
      *     result of expiry
      */
     public void record(List<AuditEvent> events) throws SQLException {
-        var resumed = new HashMap<EntityId, AuditCheckpoint>();
+        var resumed = new HashMap<EntityId, ExpiredEventsCheckpoint>();
         var fresh = fresh(events, resumed);
         positions.clear();
         try (var insert = connection.prepareStatement(HISTORY)) {
@@ -84,25 +84,25 @@ public final class JdbcAuditRecorder {
      * Returns the position from which an event continues. It differs from {@code known} if the
      * event directly follows the last expired event of its entity.
      */
-    Position skipExpired(Position known, AuditEvent event) throws SQLException {
+    RecordedPosition skipExpired(RecordedPosition known, AuditEvent event) throws SQLException {
         long previous = event.entry().sequence() - 1;
         if (previous <= known.sequence()) {
             return known;
         }
         var checkpoint = new JdbcAuditCheckpoints(connection).of(event.entity());
         return checkpoint.sequence() == previous
-                ? new Position(previous, known.happened().max(checkpoint.happened()))
+                ? new RecordedPosition(previous, known.happened().max(checkpoint.happened()))
                 : known;
     }
 
-    Position last(EntityId entity) throws SQLException {
+    RecordedPosition last(EntityId entity) throws SQLException {
         var known = positions.get(entity);
         if (known == null) {
             var last = first(entity, "sequence_number DESC");
             known =
-                    last.equals(Position.NONE)
+                    last.equals(RecordedPosition.NONE)
                             ? last
-                            : new Position(
+                            : new RecordedPosition(
                                     last.sequence(),
                                     first(
                                                     entity,
@@ -117,16 +117,16 @@ public final class JdbcAuditRecorder {
      * Reads an entity's first history row in the given SQL sort order. The table has an index for
      * each order that callers pass.
      */
-    private Position first(EntityId entity, String order) throws SQLException {
+    private RecordedPosition first(EntityId entity, String order) throws SQLException {
         var sql =
                 "SELECT sequence_number, happened, hlc_count FROM history WHERE kind = ? AND entity = ?"
                         + " ORDER BY kind, entity, %s LIMIT 1".formatted(order);
-        Sql.RowMapper<Position> last =
+        Sql.RowMapper<RecordedPosition> last =
                 row ->
-                        new Position(
+                        new RecordedPosition(
                                 row.getLong(1), new HybridTimestamp(row.getLong(2), row.getInt(3)));
         var rows = Sql.query(connection, sql, last, entity.kind().name(), entity.id());
-        return rows.isEmpty() ? Position.NONE : rows.getFirst();
+        return rows.isEmpty() ? RecordedPosition.NONE : rows.getFirst();
     }
 
     /**
@@ -134,7 +134,8 @@ public final class JdbcAuditRecorder {
      *
      * @param resumed receives the checkpoints that are directly followed by one of those events
      */
-    private List<AuditEvent> fresh(List<AuditEvent> events, Map<EntityId, AuditCheckpoint> resumed)
+    private List<AuditEvent> fresh(
+            List<AuditEvent> events, Map<EntityId, ExpiredEventsCheckpoint> resumed)
             throws SQLException {
         var last = new HashMap<EntityId, Long>();
         var fresh = new ArrayList<AuditEvent>();

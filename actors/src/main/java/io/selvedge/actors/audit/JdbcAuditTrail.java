@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-import io.selvedge.actors.audit.FabricStatusBuilder.DatedFact;
+import io.selvedge.actors.audit.FabricStatusBuilder.TimestampedFact;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.PolicyEntityIds;
@@ -63,7 +63,7 @@ public final class JdbcAuditTrail implements AuditTrail {
                                 expiredUntil(connection, id, query));
             };
         } catch (SQLException failed) {
-            throw new AuditUnavailable(failed);
+            throw new AuditUnavailableException(failed);
         }
     }
 
@@ -81,18 +81,18 @@ public final class JdbcAuditTrail implements AuditTrail {
         try (var connection = database.getConnection()) {
             return new JdbcAuditCheckpoints(connection).expiredUntil();
         } catch (SQLException failed) {
-            throw new AuditUnavailable(failed);
+            throw new AuditUnavailableException(failed);
         }
     }
 
     /**
-     * Throws {@link AuditExpired} if the state at a time is incomplete. Call this method after
-     * reading the state, so that it also detects concurrent pruning.
+     * Throws {@link AuditExpiredException} if the state at a time is incomplete. Call this method
+     * after reading the state, so that it also detects concurrent pruning.
      */
     void requireRetained(Instant moment) {
         var expiredUntil = expiredUntil();
         if (expiredUntil != null && moment.isBefore(expiredUntil)) {
-            throw new AuditExpired(moment, expiredUntil);
+            throw new AuditExpiredException(moment, expiredUntil);
         }
     }
 
@@ -129,7 +129,7 @@ public final class JdbcAuditTrail implements AuditTrail {
                 connection.setAutoCommit(true);
             }
         } catch (SQLException failed) {
-            throw new AuditUnavailable(failed);
+            throw new AuditUnavailableException(failed);
         }
     }
 
@@ -147,7 +147,7 @@ public final class JdbcAuditTrail implements AuditTrail {
                 }
             }
         } catch (SQLException failed) {
-            throw new AuditUnavailable(failed);
+            throw new AuditUnavailableException(failed);
         }
         return names;
     }
@@ -160,7 +160,7 @@ public final class JdbcAuditTrail implements AuditTrail {
         try (var connection = database.getConnection()) {
             return Sql.query(connection, sql, row -> row.getLong(1)).getFirst();
         } catch (SQLException failed) {
-            throw new AuditUnavailable(failed);
+            throw new AuditUnavailableException(failed);
         }
     }
 
@@ -172,7 +172,7 @@ public final class JdbcAuditTrail implements AuditTrail {
             long millis = rows.next() ? rows.getLong(1) : 0;
             return millis == 0 ? null : Instant.ofEpochMilli(millis);
         } catch (SQLException failed) {
-            throw new AuditUnavailable(failed);
+            throw new AuditUnavailableException(failed);
         }
     }
 
@@ -215,9 +215,9 @@ public final class JdbcAuditTrail implements AuditTrail {
                 .collect(Collectors.joining(", "));
     }
 
-    private static DatedFact datedFact(ResultSet row) throws SQLException {
+    private static TimestampedFact datedFact(ResultSet row) throws SQLException {
         long ends = row.getLong(5);
-        return new DatedFact(
+        return new TimestampedFact(
                 new EntityId(EntityKind.valueOf(row.getString(1)), row.getString(2)),
                 Instant.ofEpochMilli(row.getLong(3)),
                 AuditJson.fact(row.getString(4)),

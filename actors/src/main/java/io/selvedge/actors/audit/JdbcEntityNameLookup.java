@@ -21,7 +21,7 @@ record JdbcEntityNameLookup(Connection connection) implements EntityNameResolver
             Sql.query(connection, sql, row -> Map.entry(row.getString(1), row.getString(2)), name)
                     .forEach(each -> named.put(EntityKind.valueOf(each.getKey()), each.getValue()));
         } catch (SQLException failed) {
-            throw new AuditUnavailable(failed);
+            throw new AuditUnavailableException(failed);
         }
         return named;
     }
@@ -32,7 +32,7 @@ record JdbcEntityNameLookup(Connection connection) implements EntityNameResolver
         try {
             return Sql.query(connection, sql, row -> row.getString(1));
         } catch (SQLException failed) {
-            throw new AuditUnavailable(failed);
+            throw new AuditUnavailableException(failed);
         }
     }
 }

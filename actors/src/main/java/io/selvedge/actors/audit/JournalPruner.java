@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An event is deleted only if the audit tables contain it and a later event, and if it precedes
  * its entity's last two snapshots. Each transaction deletes the oldest events of one entity and
- * stores their effect as an {@link AuditCheckpoint}, so pruning can be interrupted at any time.
- * Several cloud nodes may prune concurrently. All methods block.
+ * stores their effect as an {@link ExpiredEventsCheckpoint}, so pruning can be interrupted at any
+ * time. Several cloud nodes may prune concurrently. All methods block.
  */
 final class JournalPruner {
     /** The most events that one transaction deletes, so that it delays other writes briefly. */
@@ -168,8 +168,8 @@ final class JournalPruner {
     private static boolean delete(
             Connection connection,
             EntityId entity,
-            AuditCheckpoint stored,
-            AuditCheckpoint next,
+            ExpiredEventsCheckpoint stored,
+            ExpiredEventsCheckpoint next,
             List<Long> expired)
             throws SQLException {
         var checkpoints = new JdbcAuditCheckpoints(connection);

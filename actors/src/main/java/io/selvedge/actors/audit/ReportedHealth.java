@@ -17,14 +17,15 @@ final class ReportedHealth {
     /** The number of failures that a peer has reported but the node itself has not. */
     private int unnoticedFailures;
 
-    private FabricStatus.@Nullable End firstUnnoticed;
+    private FabricStatus.@Nullable TunnelEnd firstUnnoticed;
 
     /** Adds the health that the node has reported for itself. */
-    void add(FabricStatusBuilder.DatedFact dated, AuditFact.Health fact) {
+    void add(FabricStatusBuilder.TimestampedFact dated, AuditFact.Health fact) {
         own = of(dated, fact);
     }
 
-    static FabricStatus.Health of(FabricStatusBuilder.DatedFact dated, AuditFact.Health fact) {
+    static FabricStatus.Health of(
+            FabricStatusBuilder.TimestampedFact dated, AuditFact.Health fact) {
         return new FabricStatus.Health(
                 String.valueOf(fact.health()),
                 fact.health() == HealthChange.Level.HEALTHY ? null : fact.cause(),
@@ -33,17 +34,18 @@ final class ReportedHealth {
     }
 
     /** Returns the node's end of a tunnel, combined with the health that it reported for it. */
-    static FabricStatus.End applyTo(FabricStatus.End path, FabricStatus.@Nullable Health health) {
+    static FabricStatus.TunnelEnd applyTo(
+            FabricStatus.TunnelEnd path, FabricStatus.@Nullable Health health) {
         if (health == null) {
             return path;
         }
         if (health.cause() == null) {
             var since = Collections.max(List.of(path.since(), health.since()));
-            return new FabricStatus.End(
+            return new FabricStatus.TunnelEnd(
                     path.reporter(), path.state(), path.detail(), since, null, null);
         }
         var state = TunnelHealth.valueOf(health.state().toUpperCase(Locale.ROOT));
-        return new FabricStatus.End(
+        return new FabricStatus.TunnelEnd(
                 path.reporter(),
                 Collections.min(List.of(path.state(), state)),
                 path.detail(),
@@ -52,7 +54,7 @@ final class ReportedHealth {
                 health.until());
     }
 
-    static boolean isFailure(FabricStatus.End end) {
+    static boolean isFailure(FabricStatus.TunnelEnd end) {
         return end.state().compareTo(TunnelHealth.DOWN) <= 0
                 && (end.cause() != null || end.state() == TunnelHealth.LOST);
     }
@@ -62,7 +64,7 @@ final class ReportedHealth {
      *
      * @param unnoticed the peer's end, if only the peer has reported a failure; otherwise null
      */
-    void addConnectorTunnel(FabricStatus.@Nullable End unnoticed) {
+    void addConnectorTunnel(FabricStatus.@Nullable TunnelEnd unnoticed) {
         connectorTunnels++;
         if (unnoticed != null) {
             unnoticedFailures++;

@@ -8,9 +8,9 @@ import static io.selvedge.actors.audit.FabricEventMapper.texts;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.resource.ResourceEvent;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterMembership;
-import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.ClusterSetMembership;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.ServiceSpec;
 import org.jspecify.annotations.Nullable;
@@ -33,11 +33,11 @@ final class ResourceEventMapper {
             }
             case ResourceEvent.Declared(var version, ServiceSpec spec) ->
                     declared(version, "with %d pods", spec.pods().size(), fact(spec));
-            case ResourceEvent.Declared(var version, ClusterAdmission admission) ->
+            case ResourceEvent.Declared(var version, ClusterSetAdmission admission) ->
                     admission(version, admission);
-            case ResourceEvent.Declared(var version, ClusterMembership membership) ->
+            case ResourceEvent.Declared(var version, ClusterSetMembership membership) ->
                     membership(entity, version, membership);
-            case ResourceEvent.Declared(var version, ClusterProfile profile) ->
+            case ResourceEvent.Declared(var version, MemberClusterProfile profile) ->
                     profile(version, profile);
             case ResourceEvent.Declared(_, var other) ->
                     throw new IllegalArgumentException(
@@ -48,7 +48,7 @@ final class ResourceEventMapper {
         };
     }
 
-    private static String translation(ClusterAdmission admission) {
+    private static String translation(ClusterSetAdmission admission) {
         var pairs =
                 admission.translation().pairs().stream()
                         .map(pair -> "%s is exposed as %s".formatted(pair.local(), pair.exposed()))
@@ -56,7 +56,8 @@ final class ResourceEventMapper {
         return pairs.isEmpty() ? "" : " (its local " + String.join(", ", pairs) + ")";
     }
 
-    private static AuditEventMapper admission(IntentVersion version, ClusterAdmission admission) {
+    private static AuditEventMapper admission(
+            IntentVersion version, ClusterSetAdmission admission) {
         if (admission.left()) {
             return summarize("cluster %s left the cluster set".formatted(admission.name()))
                     .causedByIntent(version, "the cluster announced that it has left")
@@ -87,7 +88,7 @@ final class ResourceEventMapper {
 
     /** Maps a membership. On a member, the host's name also finds these events. */
     private static AuditEventMapper membership(
-            EntityId entity, IntentVersion version, ClusterMembership membership) {
+            EntityId entity, IntentVersion version, ClusterSetMembership membership) {
         var host = membership.host();
         if (entity.id().startsWith(host + "/")) {
             return summarize(
@@ -116,14 +117,14 @@ final class ResourceEventMapper {
                 .withName(host);
     }
 
-    private static AuditEventMapper profile(IntentVersion version, ClusterProfile profile) {
+    private static AuditEventMapper profile(IntentVersion version, MemberClusterProfile profile) {
         return summarize(
                         profile.left()
                                 ? "announced to the other clusters that this cluster has left"
                                 : "announced connectors %s and %d members of shared Communities to the other clusters"
                                         .formatted(
                                                 profile.connectors().stream()
-                                                        .map(ClusterProfile.Connector::name)
+                                                        .map(MemberClusterProfile.Connector::name)
                                                         .toList(),
                                                 profile.members().size()))
                 .causedByIntent(

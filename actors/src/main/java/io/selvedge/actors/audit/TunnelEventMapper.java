@@ -10,7 +10,7 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.Report.PathKind;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import java.util.stream.Stream;
 
 /** Converts the events of a Tunnel entity to audit events. */
@@ -47,7 +47,7 @@ final class TunnelEventMapper {
 
     private static AuditFactChange[] changes(
             EntityId tunnel, TunnelEvent.StageChanged event, String reporter) {
-        if (event.stage() == Stage.REMOVED) {
+        if (event.stage() == TunnelStage.REMOVED) {
             // A tunnel needs both nodes, and the other node may never report again, so clear both
             // ends.
             return Stream.concat(
@@ -74,7 +74,7 @@ final class TunnelEventMapper {
         };
     }
 
-    static String describe(Stage stage, PathKind path) {
+    static String describe(TunnelStage stage, PathKind path) {
         return switch (stage) {
             case PLANNED -> "tunnel planned";
             case ESTABLISHED -> "tunnel established: " + describe(path);
@@ -90,7 +90,7 @@ final class TunnelEventMapper {
     private static String describe(PathKind path) {
         return switch (path) {
             case DIRECT -> "direct";
-            case LAN -> FabricStatus.End.ON_LAN;
+            case LAN -> FabricStatus.TunnelEnd.ON_LAN;
             case RELAY -> "by a relay";
             case NONE -> "";
         };

@@ -29,7 +29,7 @@ public final class AckedCommandCache {
     private final Map<EntityId, Object> desired = new HashMap<>();
     private final NavigableSet<EntityId> removedServices = new TreeSet<>();
     private IntentVersion version = IntentVersion.NONE;
-    private RoutedState routed = RoutedState.NONE;
+    private LastRoutingInputs routed = LastRoutingInputs.NONE;
 
     /** The problems of the acknowledged nodes that wait for a host to join. */
     private final Map<EntityId, Problem> notJoined = new HashMap<>();
@@ -38,24 +38,24 @@ public final class AckedCommandCache {
      * The inputs of the last routing pass. All its commands are acknowledged, except for those of
      * the pending objects, so the next pass examines only these objects and the changed ones.
      */
-    record RoutedState(
+    record LastRoutingInputs(
             IntentSnapshot intent,
             PersistentSortedMap<String, SortedSet<String>> backbone,
             FabricMemberIndex directory,
-            RoutingPass.Names pending) {
-        static final RoutedState NONE =
-                new RoutedState(
+            IntentRoutingPass.ObjectNames pending) {
+        static final LastRoutingInputs NONE =
+                new LastRoutingInputs(
                         IntentSnapshot.EMPTY,
                         PersistentSortedMap.empty(),
                         FabricMemberIndex.EMPTY,
-                        new RoutingPass.Names());
+                        new IntentRoutingPass.ObjectNames());
     }
 
-    RoutedState routed() {
+    LastRoutingInputs routed() {
         return routed;
     }
 
-    void onRouted(RoutedState state) {
+    void onRouted(LastRoutingInputs state) {
         routed = state;
     }
 
@@ -75,7 +75,7 @@ public final class AckedCommandCache {
         desired.clear();
         removedServices.clear();
         notJoined.clear();
-        routed = RoutedState.NONE;
+        routed = LastRoutingInputs.NONE;
     }
 
     /**

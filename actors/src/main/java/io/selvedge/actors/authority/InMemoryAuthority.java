@@ -100,7 +100,7 @@ public final class InMemoryAuthority {
                         Optional.ofNullable(
                                         query(
                                                         fabricEntityId(),
-                                                        new KeyOwnerIndex.Of(
+                                                        new KeyOwnerIndex.OwnerQuery(
                                                                 new TreeSet<>(List.of(key))))
                                                 .uids()
                                                 .get(key))

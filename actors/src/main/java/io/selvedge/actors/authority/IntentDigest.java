@@ -24,7 +24,7 @@ final class IntentDigest {
     private final BigInteger sum;
 
     /** One hashed part. */
-    private record Part(String kind, String name, Object value) {}
+    private record HashedPart(String kind, String name, Object value) {}
 
     /** Computes the digest of a desired state, from the digest of any other state if possible. */
     IntentDigest(FabricIntent fabric, IntentSnapshot now, @Nullable IntentDigest earlier) {
@@ -67,7 +67,8 @@ final class IntentDigest {
     private static BigInteger hash(String kind, String name, @Nullable Object value) {
         return value == null
                 ? BigInteger.ZERO
-                : new BigInteger(CanonicalTextEncoder.digest(new Part(kind, name, value)), 16);
+                : new BigInteger(
+                        CanonicalTextEncoder.digest(new HashedPart(kind, name, value)), 16);
     }
 
     String text() {

@@ -70,7 +70,7 @@ public record RebuiltJournal(
                 newest.stream()
                         .filter(record -> record.header().writer().equals(authority))
                         .toList();
-        IntentRouter.recoveryCommands(new RecordOwnership(cluster), own).forEach(host::send);
+        IntentCommandRouter.recoveryCommands(new RecordOwnership(cluster), own).forEach(host::send);
         host.settle();
         var directory =
                 host.directory()

@@ -16,8 +16,8 @@ import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.persistence.typed.javadsl.RetentionCriteria;
 import akka.persistence.typed.javadsl.SignalHandler;
+import io.selvedge.actors.behavior.EntityMessage.CommandReply;
 import io.selvedge.actors.behavior.EntityMessage.CommandRequest;
-import io.selvedge.actors.behavior.EntityMessage.Outcome;
 import io.selvedge.actors.behavior.EntityMessage.QueryReply;
 import io.selvedge.actors.behavior.EntityMessage.QueryRequest;
 import io.selvedge.actors.behavior.EntityMessage.ResendCommands;
@@ -213,7 +213,10 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
     }
 
     private void answer(
-            S after, C command, EntityDecision<E> decision, @Nullable ActorRef<Outcome> replyTo) {
+            S after,
+            C command,
+            EntityDecision<E> decision,
+            @Nullable ActorRef<CommandReply> replyTo) {
         publish(
                 decision.events().stream()
                         .flatMap(event -> entity.published(event).stream())
@@ -237,7 +240,7 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
         int eventCount = decision.events().size();
         if (replyTo != null) {
             replyTo.tell(
-                    new Outcome(
+                    new CommandReply(
                             eventCount,
                             truncate(decision.problems()),
                             toForward,

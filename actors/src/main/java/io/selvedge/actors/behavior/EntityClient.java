@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.behavior;
 
-import io.selvedge.actors.behavior.EntityMessage.Outcome;
+import io.selvedge.actors.behavior.EntityMessage.CommandReply;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityQuery;
@@ -20,7 +20,7 @@ public interface EntityClient {
      * @return a stage that completes when the entity has persisted the resulting events; if the
      *     stage fails, the outcome is unknown and the command can safely be sent again
      */
-    CompletionStage<Outcome> send(CommandEnvelope envelope);
+    CompletionStage<CommandReply> send(CommandEnvelope envelope);
 
     /** Sends a read-only query to an entity. */
     <R extends QueryResult> CompletionStage<R> ask(EntityId entity, EntityQuery<R> query);

@@ -7,7 +7,7 @@ import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
-import io.selvedge.actors.sharding.HmacMessage;
+import io.selvedge.actors.sharding.HmacAuthenticatedMessage;
 import io.selvedge.model.Problem;
 import io.selvedge.report.ReportAck;
 import java.util.List;
@@ -21,12 +21,12 @@ public sealed interface EntityMessage {
      * A command for an entity. If {@code replyTo} is set, the entity replies after all resulting
      * events are persisted.
      */
-    record CommandRequest(EntityCommand command, @Nullable ActorRef<Outcome> replyTo)
-            implements EntityMessage, HmacMessage {}
+    record CommandRequest(EntityCommand command, @Nullable ActorRef<CommandReply> replyTo)
+            implements EntityMessage, HmacAuthenticatedMessage {}
 
     /** A read-only query for an entity. */
     record QueryRequest(EntityQuery<?> query, ActorRef<QueryReply> replyTo)
-            implements EntityMessage, HmacMessage {
+            implements EntityMessage, HmacAuthenticatedMessage {
         public QueryRequest {
             Objects.requireNonNull(query, "query");
         }
@@ -49,20 +49,20 @@ public sealed interface EntityMessage {
      * @param receipt the acknowledgement for the node that sent reports, or null if the command did
      *     not come from a node
      */
-    record Outcome(
+    record CommandReply(
             int decided,
             List<Problem> problems,
             List<CommandEnvelope> outgoing,
             @Nullable ReportAck receipt)
-            implements HmacMessage {
-        public Outcome {
+            implements HmacAuthenticatedMessage {
+        public CommandReply {
             problems = List.copyOf(problems);
             outgoing = List.copyOf(outgoing);
         }
 
         /** Combines this outcome with the outcome of a command that it triggered. */
-        Outcome and(Outcome next) {
-            return new Outcome(
+        CommandReply and(CommandReply next) {
+            return new CommandReply(
                     decided + next.decided,
                     Stream.concat(problems.stream(), next.problems.stream()).toList(),
                     next.outgoing,
@@ -71,7 +71,7 @@ public sealed interface EntityMessage {
     }
 
     /** An entity's reply to a query. */
-    record QueryReply(QueryResult result) implements HmacMessage {
+    record QueryReply(QueryResult result) implements HmacAuthenticatedMessage {
         public QueryReply {
             Objects.requireNonNull(result, "result");
         }

@@ -4,7 +4,7 @@ package io.selvedge.actors.behavior;
 
 import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.authority.InMemoryAuthority.Faults;
-import io.selvedge.actors.behavior.EntityMessage.Outcome;
+import io.selvedge.actors.behavior.EntityMessage.CommandReply;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityQuery;
@@ -45,7 +45,7 @@ public final class InMemoryEntityClient implements EntityClient {
     }
 
     @Override
-    public CompletionStage<Outcome> send(CommandEnvelope envelope) {
+    public CompletionStage<CommandReply> send(CommandEnvelope envelope) {
         int before = authority.eventCount();
         authority.send(envelope);
         if (failures > 0) {
@@ -59,7 +59,7 @@ public final class InMemoryEntityClient implements EntityClient {
         var problems = List.copyOf(authority.problems());
         int eventCount = authority.eventCount() - before;
         return CompletableFuture.completedFuture(
-                new Outcome(eventCount, problems, List.of(), authority.receipt(envelope)));
+                new CommandReply(eventCount, problems, List.of(), authority.receipt(envelope)));
     }
 
     @Override

@@ -4,9 +4,9 @@ package io.selvedge.actors.behavior;
 
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.AckedCommandCache;
-import io.selvedge.actors.authority.IntentRouter;
-import io.selvedge.actors.authority.IntentRouterCache;
-import io.selvedge.actors.behavior.EntityMessage.Outcome;
+import io.selvedge.actors.authority.IntentCommandRouter;
+import io.selvedge.actors.authority.IntentCommandRouterCache;
+import io.selvedge.actors.behavior.EntityMessage.CommandReply;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
@@ -64,7 +64,7 @@ public final class IntentReconciler {
     private final EntityId cluster;
     private final RandomGenerator random;
     private final AckedCommandCache acked = new AckedCommandCache();
-    private final IntentRouterCache cache = new IntentRouterCache();
+    private final IntentCommandRouterCache cache = new IntentCommandRouterCache();
     private final PolicyReconciler policies;
     private FabricMemberIndex known = FabricMemberIndex.EMPTY;
 
@@ -124,7 +124,7 @@ public final class IntentReconciler {
         for (int pass = 0; !records.isEmpty() && eventCount > 0 && pass < MAX_PASSES; pass++) {
             eventCount =
                     sendAll(
-                            IntentRouter.recoveryCommands(slotOwners(records), records),
+                            IntentCommandRouter.recoveryCommands(slotOwners(records), records),
                             new TreeSet<>(),
                             (_, _) -> {});
             if (eventCount > 0) {
@@ -149,7 +149,8 @@ public final class IntentReconciler {
      */
     public SortedSet<Problem> reconcile(DesiredState desired)
             throws NoReplyException, InterruptedException {
-        var router = new IntentRouter(desired.intent(), desired.keys(), desired.revoked(), cache);
+        var router =
+                new IntentCommandRouter(desired.intent(), desired.keys(), desired.revoked(), cache);
         var problems = new TreeSet<Problem>();
         int passes = 0;
         int eventCount;
@@ -253,7 +254,7 @@ public final class IntentReconciler {
     }
 
     private int pass(
-            IntentRouter router,
+            IntentCommandRouter router,
             FabricMemberIndex directory,
             SortedSet<Cidr> localRoutes,
             SortedSet<Problem> problems)
@@ -286,7 +287,7 @@ public final class IntentReconciler {
      * the changed names are known, and the rest is not read again. It does not matter which cloud
      * node has sent that intent to the Fabric entity.
      */
-    private FabricMemberIndex directory(IntentRouter router)
+    private FabricMemberIndex directory(IntentCommandRouter router)
             throws NoReplyException, InterruptedException {
         var current = page(FabricMemberIndex.PageQuery.VERSION);
         if (current.directlyFollows(known) && router.isCurrentIn(current)) {
@@ -362,7 +363,8 @@ public final class IntentReconciler {
                         key -> MessageChunks.size(key.hex()),
                         MessageChunks.MAX_BYTES)) {
             holders.putAll(
-                    await(entities.ask(cluster, new KeyOwnerIndex.Of(new TreeSet<>(keys)))).uids());
+                    await(entities.ask(cluster, new KeyOwnerIndex.OwnerQuery(new TreeSet<>(keys))))
+                            .uids());
         }
         return new RecordOwnership(
                 cluster.id(),
@@ -399,7 +401,7 @@ public final class IntentReconciler {
      * forwards that request to the Fabric entity. The returned outcome therefore includes the error
      * if the request is rejected.
      */
-    private CompletionStage<Outcome> send(CommandEnvelope envelope) {
+    private CompletionStage<CommandReply> send(CommandEnvelope envelope) {
         return entities.send(envelope)
                 .thenCompose(own ->
                         own.outgoing().isEmpty()

@@ -13,8 +13,8 @@ import akka.actor.typed.javadsl.Receive;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.EntityBehavior.Callbacks;
+import io.selvedge.actors.behavior.EntityMessage.CommandReply;
 import io.selvedge.actors.behavior.EntityMessage.CommandRequest;
-import io.selvedge.actors.behavior.EntityMessage.Outcome;
 import io.selvedge.actors.behavior.EntityMessage.QueryReply;
 import io.selvedge.actors.behavior.EntityMessage.QueryRequest;
 import io.selvedge.actors.entity.CommandEnvelope;
@@ -84,7 +84,7 @@ public final class LocalEntityClient implements EntityClient, AutoCloseable {
     }
 
     @Override
-    public CompletionStage<Outcome> send(CommandEnvelope envelope) {
+    public CompletionStage<CommandReply> send(CommandEnvelope envelope) {
         return forward(envelope)
                 .thenCompose(first -> {
                     var sent = new HashSet<>(Set.of(envelope));
@@ -107,8 +107,8 @@ public final class LocalEntityClient implements EntityClient, AutoCloseable {
         system.getWhenTerminated().toCompletableFuture().join();
     }
 
-    private CompletionStage<Outcome> forwardAll(
-            Deque<CommandEnvelope> pending, Set<CommandEnvelope> sent, Outcome soFar) {
+    private CompletionStage<CommandReply> forwardAll(
+            Deque<CommandEnvelope> pending, Set<CommandEnvelope> sent, CommandReply soFar) {
         var envelope = pending.poll();
         if (envelope == null) {
             return CompletableFuture.completedFuture(soFar);
@@ -121,7 +121,7 @@ public final class LocalEntityClient implements EntityClient, AutoCloseable {
                     return forwardAll(
                             pending,
                             sent,
-                            new Outcome(
+                            new CommandReply(
                                     soFar.decided() + outcome.decided(),
                                     List.copyOf(problems),
                                     List.of(),
@@ -129,7 +129,7 @@ public final class LocalEntityClient implements EntityClient, AutoCloseable {
                 });
     }
 
-    private CompletionStage<Outcome> forward(CommandEnvelope envelope) {
+    private CompletionStage<CommandReply> forward(CommandEnvelope envelope) {
         return forward(envelope.to(), replyTo -> new CommandRequest(envelope.command(), replyTo));
     }
 

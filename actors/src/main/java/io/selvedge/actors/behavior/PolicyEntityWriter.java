@@ -4,7 +4,7 @@ package io.selvedge.actors.behavior;
 
 import static io.selvedge.actors.behavior.IntentReconciler.await;
 
-import io.selvedge.actors.behavior.EntityMessage.Outcome;
+import io.selvedge.actors.behavior.EntityMessage.CommandReply;
 import io.selvedge.actors.behavior.IntentReconciler.NoReplyException;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
@@ -43,8 +43,9 @@ record PolicyEntityWriter(EntityClient entities, long epoch) {
      * @param retained matches the keys of other records that must not be withdrawn
      * @param resigned the keys of the records to sign again even if they did not change
      */
-    record Desired(List<UnsignedRecord> records, Predicate<String> retained, Set<String> resigned) {
-        static final Desired UNCHANGED = new Desired(List.of(), _ -> true, Set.of());
+    record DesiredRecords(
+            List<UnsignedRecord> records, Predicate<String> retained, Set<String> resigned) {
+        static final DesiredRecords UNCHANGED = new DesiredRecords(List.of(), _ -> true, Set.of());
     }
 
     /** Starts entities concurrently, so that {@link #write} does not wait for each recovery. */
@@ -60,7 +61,7 @@ record PolicyEntityWriter(EntityClient entities, long epoch) {
      *
      * @param desired computes the records from the keys of those that the entity has
      */
-    boolean write(EntityId id, Function<Set<String>, Desired> desired, Set<Problem> problems)
+    boolean write(EntityId id, Function<Set<String>, DesiredRecords> desired, Set<Problem> problems)
             throws NoReplyException, InterruptedException {
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             var current = read(id);
@@ -97,7 +98,7 @@ record PolicyEntityWriter(EntityClient entities, long epoch) {
         return false;
     }
 
-    private Outcome commit(
+    private CommandReply commit(
             EntityId id, long revision, List<UnsignedRecord> changed, List<String> withdrawn)
             throws NoReplyException, InterruptedException {
         var chunks = MessageChunks.of(changed, PolicyEntityWriter::size, MessageChunks.MAX_BYTES);
@@ -164,7 +165,7 @@ record PolicyEntityWriter(EntityClient entities, long epoch) {
         }
     }
 
-    private Outcome send(EntityId id, PolicyCommand command)
+    private CommandReply send(EntityId id, PolicyCommand command)
             throws NoReplyException, InterruptedException {
         return await(entities.send(new CommandEnvelope(id, command)));
     }

@@ -8,7 +8,7 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.PolicyEntityIds;
 import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.fabric.FabricState.Member;
-import io.selvedge.actors.publication.PublicationState;
+import io.selvedge.actors.publication.PublishedRecordVersions;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.PersistentSortedMap;
@@ -146,6 +146,6 @@ final class PolicyPodGroups {
 
     /** Returns the key of the first record with the pods of a node. */
     static String key(Subject node) {
-        return PublicationState.key(RecordType.NODE_PODS, node);
+        return PublishedRecordVersions.key(RecordType.NODE_PODS, node);
     }
 }

@@ -4,7 +4,7 @@ package io.selvedge.actors.behavior;
 
 import io.selvedge.actors.behavior.IntentReconciler.DesiredState;
 import io.selvedge.actors.behavior.IntentReconciler.NoReplyException;
-import io.selvedge.actors.behavior.PolicyEntityWriter.Desired;
+import io.selvedge.actors.behavior.PolicyEntityWriter.DesiredRecords;
 import io.selvedge.actors.behavior.PolicyPodGroups.Group;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.IntentVersion;
@@ -16,16 +16,16 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.PersistentSortedMap;
-import io.selvedge.model.PolicyBucket;
-import io.selvedge.model.PolicyIndex;
 import io.selvedge.model.PolicyIntent;
+import io.selvedge.model.PolicySnapshotBucket;
+import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.ratelimit.TokenBucketRate;
-import io.selvedge.replication.policy.PolicyPacker;
+import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.wire.PolicyCodec;
 import java.time.Duration;
@@ -66,14 +66,14 @@ public final class PolicyReconciler {
 
     private final EntityClient entities;
     private final PublishedPolicyMerger merger;
-    private final PolicyPacker packer = new PolicyPacker();
+    private final PolicyRecordPacker packer = new PolicyRecordPacker();
     private final TokenBucket ruleChanges = new TokenBucket(RULE_RATE, Instant.EPOCH);
     private final TokenBucket podChanges = new TokenBucket(POD_RATE, Instant.EPOCH);
-    private final Map<EntityId, Written> writtenGroups = new HashMap<>();
-    private PolicyPacker.@Nullable Packed writtenSnapshot;
-    private @Nullable Rules writtenRules;
-    private @Nullable Rules auditedRules;
-    private @Nullable PackedIntent lastPacked;
+    private final Map<EntityId, WrittenPodGroup> writtenGroups = new HashMap<>();
+    private PolicyRecordPacker.@Nullable PackedSnapshot writtenSnapshot;
+    private @Nullable PodPrerequisites writtenRules;
+    private @Nullable PodPrerequisites auditedRules;
+    private @Nullable PackedPolicySnapshot lastPacked;
     private long epoch;
     private Instant verifiedAt = Instant.EPOCH;
 
@@ -93,19 +93,19 @@ public final class PolicyReconciler {
             SortedSet<Problem> problems, boolean delivered, @Nullable Duration retryAfter) {}
 
     /** The parts of a snapshot that a node must know before it learns of a new pod. */
-    private record Rules(
+    private record PodPrerequisites(
             boolean enabled,
             boolean listsAllPods,
             Map<String, NetworkPolicy> policies,
             Map<String, SortedMap<String, String>> namespaces) {}
 
     /** A packed snapshot and its inputs. */
-    private record PackedIntent(
+    private record PackedPolicySnapshot(
             PolicyIntent policies,
             PersistentSortedMap<String, NodeIntent> nodes,
-            PolicyPacker.Packed packed) {}
+            PolicyRecordPacker.PackedSnapshot packed) {}
 
-    private record Written(Group group, Set<Problem> problems) {}
+    private record WrittenPodGroup(Group group, Set<Problem> problems) {}
 
     PolicyReconciler(EntityClient entities) {
         this.entities = entities;
@@ -134,7 +134,7 @@ public final class PolicyReconciler {
         }
         var writer = new PolicyEntityWriter(entities, epoch);
         var rules =
-                new Rules(
+                new PodPrerequisites(
                         intent.enabled(),
                         intent.listsAllPods(),
                         intent.policies(),
@@ -150,7 +150,7 @@ public final class PolicyReconciler {
                 var snapshot = snapshot(directory.cluster(), packed, now);
                 if (!writer.write(
                         PolicyEntityIds.SNAPSHOT,
-                        keys -> outdated && !keys.isEmpty() ? Desired.UNCHANGED : snapshot,
+                        keys -> outdated && !keys.isEmpty() ? DesiredRecords.UNCHANGED : snapshot,
                         problems)) {
                     return new Result(problems, false, RETRY_DELAY);
                 }
@@ -191,11 +191,11 @@ public final class PolicyReconciler {
     }
 
     /** Returns the snapshot, which is packed again only if a change can affect it. */
-    private PolicyPacker.Packed pack(
+    private PolicyRecordPacker.PackedSnapshot pack(
             PolicyIntent intent, PersistentSortedMap<String, NodeIntent> nodes) {
         var last = lastPacked;
         var withPods = intent.podsByNode().keySet();
-        PolicyPacker.Packed packed;
+        PolicyRecordPacker.PackedSnapshot packed;
         if (last != null
                 && last.policies().equals(intent)
                 && nodes.changedKeys(last.nodes()).stream()
@@ -209,7 +209,7 @@ public final class PolicyReconciler {
             cloudNodes.removeIf(name -> !isCloudNode(nodes.get(name), intent));
             packed = packer.pack(intent, cloudNodes);
         }
-        lastPacked = new PackedIntent(intent, nodes, packed);
+        lastPacked = new PackedPolicySnapshot(intent, nodes, packed);
         return packed;
     }
 
@@ -222,15 +222,19 @@ public final class PolicyReconciler {
         return node == null ? !intent.listsAllPods() : !node.roles().contains(Role.EDGE);
     }
 
-    private static Desired snapshot(String cluster, PolicyPacker.Packed packed, Instant now) {
+    private static DesiredRecords snapshot(
+            String cluster, PolicyRecordPacker.PackedSnapshot packed, Instant now) {
         var records = new ArrayList<UnsignedRecord>();
         for (var bucket : packed.buckets().values()) {
             records.add(UnsignedRecord.of(bucket.scope(), bucket.subject(cluster), bucket));
         }
         records.add(
-                UnsignedRecord.of(PolicyIndex.SCOPE, PolicyIndex.subject(cluster), packed.index())
+                UnsignedRecord.of(
+                                PolicySnapshotIndex.SCOPE,
+                                PolicySnapshotIndex.subject(cluster),
+                                packed.index())
                         .stamped(packed.index().at(now.getEpochSecond())));
-        return new Desired(records, _ -> false, Set.of());
+        return new DesiredRecords(records, _ -> false, Set.of());
     }
 
     /** Returns whether all entities have the desired records. */
@@ -249,7 +253,7 @@ public final class PolicyReconciler {
             var written = writtenGroups.remove(entry.getKey());
             if (written == null || !written.group().equals(group)) {
                 var own = new TreeSet<Problem>();
-                written = new Written(group, own);
+                written = new WrittenPodGroup(group, own);
                 if (!writer.write(entry.getKey(), keys -> pods(group, keys, outdated, own), own)) {
                     problems.addAll(own);
                     complete = false;
@@ -263,7 +267,8 @@ public final class PolicyReconciler {
         return complete;
     }
 
-    private Desired pods(Group group, Set<String> keys, boolean outdated, Set<Problem> problems) {
+    private DesiredRecords pods(
+            Group group, Set<String> keys, boolean outdated, Set<Problem> problems) {
         var records = new ArrayList<UnsignedRecord>();
         var again = new HashSet<String>();
         group.pods()
@@ -273,7 +278,7 @@ public final class PolicyReconciler {
                     }
                     // The first part is published last, because it states the number of parts.
                     for (var part :
-                            PolicyPacker.nodePods(
+                            PolicyRecordPacker.nodePods(
                                             pods, message -> problems.add(Problem.error(message)))
                                     .reversed()) {
                         records.add(
@@ -284,7 +289,7 @@ public final class PolicyReconciler {
                         }
                     }
                 });
-        return new Desired(
+        return new DesiredRecords(
                 records,
                 key -> outdated || group.undecided().contains(key.replaceFirst("#\\d+$", "")),
                 again);
@@ -298,7 +303,8 @@ public final class PolicyReconciler {
             intent.policies()
                     .forEach((id, policy) -> {
                         var content =
-                                new PolicyBucket.Content(Map.of(id, policy), Map.of(), Map.of());
+                                new PolicySnapshotBucket.Content(
+                                        Map.of(id, policy), Map.of(), Map.of());
                         digests.put(
                                 policy.title(), Sha256.of(Bytes.of(PolicyCodec.encode(content))));
                     });

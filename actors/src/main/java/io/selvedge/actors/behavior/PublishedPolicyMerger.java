@@ -7,7 +7,7 @@ import io.selvedge.actors.entity.PolicyEntityIds;
 import io.selvedge.actors.policy.PolicyDigests;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.PolicyIntent;
-import io.selvedge.replication.policy.PolicyPacker;
+import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.record.DecodedRecord;
 import java.util.HashSet;
 import java.util.List;
@@ -87,7 +87,7 @@ final class PublishedPolicyMerger {
         for (long revision = revision(); revision != publishedRevision; revision = revision()) {
             var records = IntentReconciler.published(entities, List.of(PolicyEntityIds.SNAPSHOT));
             published =
-                    PolicyPacker.unpackPolicies(
+                    PolicyRecordPacker.unpackPolicies(
                             records.stream()
                                     .flatMap(record -> record.decode().stream())
                                     .map(DecodedRecord::payload)

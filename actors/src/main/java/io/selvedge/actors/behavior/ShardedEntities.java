@@ -11,8 +11,8 @@ import akka.cluster.sharding.typed.javadsl.EntityRef;
 import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.EntityBehavior.Callbacks;
+import io.selvedge.actors.behavior.EntityMessage.CommandReply;
 import io.selvedge.actors.behavior.EntityMessage.CommandRequest;
-import io.selvedge.actors.behavior.EntityMessage.Outcome;
 import io.selvedge.actors.behavior.EntityMessage.QueryReply;
 import io.selvedge.actors.behavior.EntityMessage.QueryRequest;
 import io.selvedge.actors.entity.CommandEnvelope;
@@ -105,7 +105,7 @@ public final class ShardedEntities implements EntityClient {
         }
         return kind == EntityKind.SERVICE && singleNode
                 ? new Retention.UntilIdle(SERVICE_IDLE_TIMEOUT)
-                : new Retention.Remembered();
+                : new Retention.Permanent();
     }
 
     public AuthoritySharding sharding() {
@@ -113,7 +113,7 @@ public final class ShardedEntities implements EntityClient {
     }
 
     @Override
-    public CompletionStage<Outcome> send(CommandEnvelope envelope) {
+    public CompletionStage<CommandReply> send(CommandEnvelope envelope) {
         return entity(
                 envelope.to(),
                 entity ->

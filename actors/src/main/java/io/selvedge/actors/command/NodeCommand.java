@@ -12,7 +12,7 @@ import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.ReportMessage.Batch;
-import io.selvedge.wire.ReportMessage.Hello;
+import io.selvedge.wire.ReportMessage.OpenEpoch;
 import java.time.Instant;
 import java.util.List;
 
@@ -55,7 +55,7 @@ public sealed interface NodeCommand extends EntityCommand {
      * A node's request to start a new numbering sequence (epoch) for the reports that it sends to
      * the authority.
      */
-    record OpenReportEpoch(Hello hello, Instant receivedAt) implements NodeCommand {}
+    record OpenReportEpoch(OpenEpoch hello, Instant receivedAt) implements NodeCommand {}
 
     /** Delivers a batch of a node's reports. Batches may arrive out of order and more than once. */
     record AcceptReports(Batch batch, Instant receivedAt) implements NodeCommand {}

@@ -4,7 +4,7 @@ package io.selvedge.actors.command;
 
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.Report.PathKind;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.ReportCause;
 
 /** A change of a tunnel, as reported by one of its two nodes and journaled by its Tunnel entity. */
@@ -16,7 +16,8 @@ public sealed interface TunnelEvent {
      *
      * @param pathKind the path that packets take after the change
      */
-    record StageChanged(Stage stage, PathKind pathKind, ReportCause cause, ReportOrigin origin)
+    record StageChanged(
+            TunnelStage stage, PathKind pathKind, ReportCause cause, ReportOrigin origin)
             implements TunnelEvent {}
 
     /** The health of the tunnel changed. */

@@ -9,9 +9,9 @@ import io.selvedge.actors.command.FabricCommand.Allocate;
 import io.selvedge.actors.command.FabricCommand.ApplyIntent;
 import io.selvedge.actors.command.FabricCommand.Recover;
 import io.selvedge.actors.command.FabricCommand.ReportLostRecords;
-import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityDecision;
+import io.selvedge.actors.entity.EntityDecisionBuilder;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.IntentVersion;
@@ -34,7 +34,7 @@ import io.selvedge.actors.fabric.FabricEvent.ResourceAdded;
 import io.selvedge.actors.fabric.FabricState.Initialized;
 import io.selvedge.actors.fabric.FabricState.Member;
 import io.selvedge.actors.fabric.FabricState.Uninitialized;
-import io.selvedge.actors.publication.PublicationState;
+import io.selvedge.actors.publication.PublishedRecordVersions;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
@@ -91,7 +91,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
                     new Initialized(
                             cluster,
                             new AllocationTable(prefix),
-                            PublicationState.EMPTY.inEpoch(epoch));
+                            PublishedRecordVersions.EMPTY.inEpoch(epoch));
             case Uninitialized _ ->
                     throw new IllegalArgumentException(
                             "corrupt journal: event precedes the creation of the fabric: " + event);
@@ -120,7 +120,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
                     state instanceof Initialized initialized
                             ? page.of(initialized, MessageChunks.MAX_BYTES)
                             : FabricMemberIndex.EMPTY;
-            case KeyOwnerIndex.Of of ->
+            case KeyOwnerIndex.OwnerQuery of ->
                     state instanceof Initialized initialized
                             ? of.in(initialized)
                             : new KeyOwnerIndex(new TreeMap<>());
@@ -172,7 +172,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
      * backup, only the missing records are added.
      */
     private EntityDecision<FabricEvent> recoverRecords(FabricState state, Recover command) {
-        var builder = new DecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
+        var builder = new EntityDecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
         for (var record : command.records()) {
             record.decode()
                     .filter(_ -> record.header().writer().equals(signer.key()))
@@ -186,7 +186,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
     }
 
     private static void recover(
-            DecisionBuilder<FabricEvent, FabricState> builder,
+            EntityDecisionBuilder<FabricEvent, FabricState> builder,
             SignedRecord record,
             DecodedRecord decoded) {
         if (builder.state() instanceof Uninitialized
@@ -214,7 +214,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
     }
 
     private EntityDecision<FabricEvent> prune(FabricState state, FabricCommand.Prune command) {
-        var builder = new DecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
+        var builder = new EntityDecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
         if (state instanceof Initialized initialized
                 && command.version()
                         .equals(
@@ -233,7 +233,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
 
     private EntityDecision<FabricEvent> recoverEntity(
             FabricState state, ReportLostRecords command) {
-        var builder = new DecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
+        var builder = new EntityDecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
         if (!(state instanceof Initialized initialized)) {
             return EntityDecision.rejected(
                     Problem.error(
@@ -263,7 +263,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
      * part that conflicts with the current state.
      */
     private static void restoreAllocation(
-            DecisionBuilder<FabricEvent, FabricState> builder,
+            EntityDecisionBuilder<FabricEvent, FabricState> builder,
             Initialized initialized,
             RecoveredNodeAllocation lost) {
         var allocations = initialized.allocations();
@@ -285,7 +285,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
     }
 
     private static void restoreAllocation(
-            DecisionBuilder<FabricEvent, FabricState> builder,
+            EntityDecisionBuilder<FabricEvent, FabricState> builder,
             AllocationTable allocations,
             String uid,
             IpAddress address) {

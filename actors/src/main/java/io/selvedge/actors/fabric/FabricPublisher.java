@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.fabric;
 
-import io.selvedge.actors.entity.DecisionBuilder;
+import io.selvedge.actors.entity.EntityDecisionBuilder;
 import io.selvedge.actors.fabric.FabricEvent.Published;
 import io.selvedge.actors.fabric.FabricState.Initialized;
-import io.selvedge.actors.publication.PublicationBuilder;
+import io.selvedge.actors.publication.RecordBatchBuilder;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
@@ -31,8 +31,8 @@ final class FabricPublisher {
      * Republishes the fabric settings, but only if they have been published before. Settings are
      * published for the first time only once the complete desired state (intent) has been accepted.
      */
-    static DecisionBuilder<FabricEvent, FabricState> republishSettings(
-            Signer signer, DecisionBuilder<FabricEvent, FabricState> builder) {
+    static EntityDecisionBuilder<FabricEvent, FabricState> republishSettings(
+            Signer signer, EntityDecisionBuilder<FabricEvent, FabricState> builder) {
         return builder.state() instanceof Initialized initialized
                         && publishedSettings(initialized) != null
                 ? settings(signer, builder)
@@ -44,14 +44,14 @@ final class FabricPublisher {
      * if the authority has increased its epoch (the major part of record versions) since they were
      * signed.
      */
-    static DecisionBuilder<FabricEvent, FabricState> settings(
-            Signer signer, DecisionBuilder<FabricEvent, FabricState> builder) {
+    static EntityDecisionBuilder<FabricEvent, FabricState> settings(
+            Signer signer, EntityDecisionBuilder<FabricEvent, FabricState> builder) {
         if (!(builder.state() instanceof Initialized state) || state.intent() == null) {
             return builder;
         }
         var subject = subject(state);
         var publication =
-                new PublicationBuilder(
+                new RecordBatchBuilder(
                         state.published(), signer, state.cluster(), new Scope.Fabric());
         publication.publish(subject, settings(state, state.intent()));
         publication.records().forEach(record -> builder.emit(new Published(record)));

@@ -4,7 +4,7 @@ package io.selvedge.actors.fabric;
 
 import io.selvedge.actors.allocation.AllocationTable;
 import io.selvedge.actors.entity.EntityId;
-import io.selvedge.actors.publication.PublicationState;
+import io.selvedge.actors.publication.PublishedRecordVersions;
 import io.selvedge.model.Intent.FabricIntent;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -40,9 +40,10 @@ public sealed interface FabricState {
             PSortedMap<String, Member> members,
             PSortedMap<String, EntityId> resources,
             AllocationTable allocations,
-            PublicationState published)
+            PublishedRecordVersions published)
             implements FabricState {
-        Initialized(String cluster, AllocationTable allocations, PublicationState published) {
+        Initialized(
+                String cluster, AllocationTable allocations, PublishedRecordVersions published) {
             this(cluster, 0, "", null, TreePMap.empty(), TreePMap.empty(), allocations, published);
         }
 
@@ -80,7 +81,7 @@ public sealed interface FabricState {
                     cluster, revision, digest, intent, members, resources, changed, published);
         }
 
-        Initialized with(PublicationState changed) {
+        Initialized with(PublishedRecordVersions changed) {
             return new Initialized(
                     cluster, revision, digest, intent, members, resources, allocations, changed);
         }

@@ -3,8 +3,8 @@
 package io.selvedge.actors.fabric;
 
 import io.selvedge.actors.command.FabricCommand.ApplyIntent;
-import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.EntityDecision;
+import io.selvedge.actors.entity.EntityDecisionBuilder;
 import io.selvedge.actors.fabric.FabricEvent.Created;
 import io.selvedge.actors.fabric.FabricEvent.EpochStarted;
 import io.selvedge.actors.fabric.FabricEvent.IntentAccepted;
@@ -47,7 +47,7 @@ final class IntentApplier {
 
     EntityDecision<FabricEvent> decide(FabricState state) {
         var builder =
-                new DecisionBuilder<FabricEvent, FabricState>(
+                new EntityDecisionBuilder<FabricEvent, FabricState>(
                         state, new FabricEntity(signer)::evolve);
         if (state instanceof Uninitialized && !create(builder)) {
             return builder.build();
@@ -66,7 +66,7 @@ final class IntentApplier {
         return builder.build();
     }
 
-    private boolean create(DecisionBuilder<FabricEvent, FabricState> builder) {
+    private boolean create(EntityDecisionBuilder<FabricEvent, FabricState> builder) {
         var requested = command.fabric().fabricCidr();
         if (requested != null) {
             if (overlapsAny(requested, otherCidrs())) {
@@ -138,7 +138,7 @@ final class IntentApplier {
     }
 
     private void applyChanges(
-            DecisionBuilder<FabricEvent, FabricState> builder, Initialized before) {
+            EntityDecisionBuilder<FabricEvent, FabricState> builder, Initialized before) {
         if (before.published().isStale()) {
             builder.emit(new EpochStarted(before.published().recoveredEpoch() + 1));
         }
@@ -167,7 +167,9 @@ final class IntentApplier {
     }
 
     private List<FabricEvent> admissions(
-            DecisionBuilder<FabricEvent, FabricState> builder, Initialized before, long revision) {
+            EntityDecisionBuilder<FabricEvent, FabricState> builder,
+            Initialized before,
+            long revision) {
         var taken = new HashSet<String>();
         if (!before.members().keySet().containsAll(command.addedNodes().keySet())) {
             before.members().values().forEach(member -> taken.add(member.uid()));

@@ -23,8 +23,9 @@ public record KeyOwnerIndex(SortedMap<RecordPublicKey, String> uids) implements 
     }
 
     /** A query for the nodes that own the given record keys. */
-    public record Of(SortedSet<RecordPublicKey> keys) implements EntityQuery<KeyOwnerIndex> {
-        public Of {
+    public record OwnerQuery(SortedSet<RecordPublicKey> keys)
+            implements EntityQuery<KeyOwnerIndex> {
+        public OwnerQuery {
             keys = Collections.unmodifiableSortedSet(new TreeSet<>(keys));
         }
 

@@ -5,11 +5,11 @@ package io.selvedge.actors.node;
 import io.selvedge.actors.allocation.NodeAllocation;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.command.NodeSpec;
-import io.selvedge.actors.entity.DecisionBuilder;
+import io.selvedge.actors.entity.EntityDecisionBuilder;
 import io.selvedge.actors.node.NodeState.Active;
 import io.selvedge.actors.node.NodeState.Removed;
 import io.selvedge.actors.node.NodeState.Unknown;
-import io.selvedge.actors.publication.PublicationBuilder;
+import io.selvedge.actors.publication.RecordBatchBuilder;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
@@ -34,11 +34,11 @@ final class GrantPublisher {
         this.signer = signer;
     }
 
-    void publish(DecisionBuilder<NodeEvent, NodeState> builder) {
+    void publish(EntityDecisionBuilder<NodeEvent, NodeState> builder) {
         var state = builder.state();
         var published = state.retained().published();
         var publication =
-                new PublicationBuilder(published, signer, node.cluster(), new Scope.OfNode(node));
+                new RecordBatchBuilder(published, signer, node.cluster(), new Scope.OfNode(node));
         switch (state) {
             case Unknown _ -> {
                 return;
@@ -46,7 +46,7 @@ final class GrantPublisher {
             case Active declared -> grant(declared, publication, builder);
             case Removed _ -> {
                 if (published.payload(RecordType.NODE_GRANT, node) instanceof NodeGrant last) {
-                    var holder = new Revocation.Holder(node, last.name(), last.fabricAddress());
+                    var holder = new Revocation.KeyOwner(node, last.name(), last.fabricAddress());
                     publication.revoke(Revocation.ofNode(last.recordKey(), holder));
                 }
             }
@@ -57,8 +57,8 @@ final class GrantPublisher {
 
     private void grant(
             Active declared,
-            PublicationBuilder publication,
-            DecisionBuilder<NodeEvent, NodeState> builder) {
+            RecordBatchBuilder publication,
+            EntityDecisionBuilder<NodeEvent, NodeState> builder) {
         String name = declared.spec().node().name();
         var registered = RequestsToFabricEntity.keys(declared);
         if (registered == null) {
@@ -102,7 +102,7 @@ final class GrantPublisher {
      * Retains the node's existing grant, unless the grant has been deleted or its record key has
      * been revoked.
      */
-    private void retainGrant(Active declared, PublicationBuilder publication) {
+    private void retainGrant(Active declared, RecordBatchBuilder publication) {
         var published = declared.retained().published();
         var record = published.record(RecordType.NODE_GRANT, node);
         if (record != null
@@ -120,7 +120,7 @@ final class GrantPublisher {
      * a grant with such a proof.
      */
     private Bytes possession(
-            Active declared, NodeKeys keys, DecisionBuilder<NodeEvent, NodeState> builder) {
+            Active declared, NodeKeys keys, EntityDecisionBuilder<NodeEvent, NodeState> builder) {
         var proof = keys.possession();
         var granted = declared.retained().published().payload(RecordType.NODE_GRANT, node);
         boolean isPublished =

@@ -5,9 +5,9 @@ package io.selvedge.actors.node;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityDecision;
+import io.selvedge.actors.entity.EntityDecisionBuilder;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.node.NodeState.Active;
 import io.selvedge.actors.node.NodeState.Removed;
@@ -57,7 +57,7 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
 
     @Override
     public EntityDecision<NodeEvent> decide(NodeState state, NodeCommand command) {
-        var builder = new DecisionBuilder<NodeEvent, NodeState>(state, this::evolve);
+        var builder = new EntityDecisionBuilder<NodeEvent, NodeState>(state, this::evolve);
         switch (command) {
             case NodeCommand.Declare(var version, var spec) -> {
                 if (isCurrentVersion(state, version) && !isUnchanged(state, version, spec)) {
@@ -113,7 +113,9 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
      * grant may already contain the node's new keys, which must not be revoked.
      */
     private void declare(
-            DecisionBuilder<NodeEvent, NodeState> builder, IntentVersion version, NodeSpec spec) {
+            EntityDecisionBuilder<NodeEvent, NodeState> builder,
+            IntentVersion version,
+            NodeSpec spec) {
         if (builder.state() instanceof Active declared
                 && declared.spec().admitted() < spec.admitted()
                 && declared.retained().published().recoveredEpoch()

@@ -9,7 +9,7 @@ import io.selvedge.actors.command.TunnelEvent.HealthChanged;
 import io.selvedge.actors.command.TunnelEvent.StageChanged;
 import io.selvedge.actors.command.TunnelId;
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.DecisionBuilder;
+import io.selvedge.actors.entity.EntityDecisionBuilder;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.node.NodeEvent.EpochOpened;
@@ -22,7 +22,7 @@ import io.selvedge.model.ReportCause;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
 import io.selvedge.wire.ReportMessage.Batch;
-import io.selvedge.wire.ReportMessage.Hello;
+import io.selvedge.wire.ReportMessage.OpenEpoch;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -69,7 +69,9 @@ final class NodeReportHandler {
     private NodeReportHandler() {}
 
     static void open(
-            DecisionBuilder<NodeEvent, NodeState> builder, Hello hello, Instant receivedAt) {
+            EntityDecisionBuilder<NodeEvent, NodeState> builder,
+            OpenEpoch hello,
+            Instant receivedAt) {
         var inbox = builder.state().retained().inbox();
         var next = inbox.open(hello);
         if (!next.equals(inbox)) {
@@ -78,7 +80,7 @@ final class NodeReportHandler {
     }
 
     static void accept(
-            DecisionBuilder<NodeEvent, NodeState> builder, Batch batch, Instant receivedAt) {
+            EntityDecisionBuilder<NodeEvent, NodeState> builder, Batch batch, Instant receivedAt) {
         var retained = builder.state().retained();
         var taken = retained.inbox().accept(batch, MAX_UNACKED - retained.unacked().size());
         var missing = taken.missing();
@@ -200,7 +202,7 @@ final class NodeReportHandler {
             if (end != null) {
                 reports.add(
                         new StageChanged(
-                                Report.Stage.REMOVED, PathKind.NONE, NOT_IN_INVENTORY, end));
+                                Report.TunnelStage.REMOVED, PathKind.NONE, NOT_IN_INVENTORY, end));
                 reports.sort(Comparator.comparing(each -> each.origin().report()));
             }
         });

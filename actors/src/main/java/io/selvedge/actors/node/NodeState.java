@@ -7,7 +7,7 @@ import io.selvedge.actors.allocation.NodeAllocationRequest;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.ReportId;
-import io.selvedge.actors.publication.PublicationState;
+import io.selvedge.actors.publication.PublishedRecordVersions;
 import io.selvedge.report.ReceivedReportTracker;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.PSortedMap;
@@ -62,7 +62,7 @@ public sealed interface NodeState {
      * @param unacked the tunnel reports that their Tunnel entities have not acknowledged yet
      */
     record RetainedData(
-            PublicationState published,
+            PublishedRecordVersions published,
             @Nullable NodeAllocationRequest claim,
             @Nullable NodeAllocation allocation,
             @Nullable NodeAllocationRequest refused,
@@ -71,7 +71,7 @@ public sealed interface NodeState {
             ReportedPeers peers) {
         static final RetainedData NONE =
                 new RetainedData(
-                        PublicationState.EMPTY,
+                        PublishedRecordVersions.EMPTY,
                         null,
                         null,
                         null,
@@ -79,7 +79,7 @@ public sealed interface NodeState {
                         TreePMap.empty(),
                         ReportedPeers.NONE);
 
-        RetainedData with(PublicationState next) {
+        RetainedData with(PublishedRecordVersions next) {
             return new RetainedData(next, claim, allocation, refused, inbox, unacked, peers);
         }
 

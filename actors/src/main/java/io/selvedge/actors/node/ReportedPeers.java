@@ -25,7 +25,8 @@ public record ReportedPeers(
      * report an unlimited number of fake peers.
      */
     ReportedPeers with(Subject peer, Report report, ReportId id, int maxPeers) {
-        if (report instanceof Report.Tunnel tunnel && tunnel.stage() == Report.Stage.REMOVED) {
+        if (report instanceof Report.Tunnel tunnel
+                && tunnel.stage() == Report.TunnelStage.REMOVED) {
             return new ReportedPeers(current.minus(peer), removed);
         }
         return current.containsKey(peer) || current.size() + removed.size() >= maxPeers

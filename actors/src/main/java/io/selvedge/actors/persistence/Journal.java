@@ -31,17 +31,17 @@ public final class Journal implements AutoCloseable {
     private final JournalDataSource dataSource;
     private final JournalLock lock;
     private final HikariDataSource reads;
-    private final JdbcMemberHeartbeats membership;
+    private final JdbcAkkaMemberHeartbeats membership;
     private final @Nullable LineServer exports;
     private final @Nullable H2Compactor compactor;
     private volatile boolean isClosed;
 
-    private Journal(JournalDataSource dataSource, Connection connection, JournalModeCheck mode)
+    private Journal(JournalDataSource dataSource, Connection connection, CloudNodeCountCheck mode)
             throws JournalException {
         this.dataSource = dataSource;
         this.lock = JournalLock.acquire(dataSource, connection, mode);
         this.reads = pool(dataSource);
-        this.membership = new JdbcMemberHeartbeats(reads, mode);
+        this.membership = new JdbcAkkaMemberHeartbeats(reads, mode);
         this.exports =
                 dataSource.settings() instanceof JournalSettings.H2 file
                         ? BackupExportSocket.open(file, reads)
@@ -59,7 +59,7 @@ public final class Journal implements AutoCloseable {
      * @throws JournalException if the journal cannot be opened; the message names the setting to
      *     correct or the action to take
      */
-    public static Journal open(JournalSettings settings, JournalModeCheck mode)
+    public static Journal open(JournalSettings settings, CloudNodeCountCheck mode)
             throws JournalException {
         mode.check(settings);
         var dataSource = JournalDataSource.of(settings);
@@ -123,7 +123,7 @@ public final class Journal implements AutoCloseable {
     /**
      * Returns the Akka cluster membership that the cloud nodes record in this journal's database.
      */
-    public JdbcMemberHeartbeats membership() {
+    public JdbcAkkaMemberHeartbeats membership() {
         return membership;
     }
 

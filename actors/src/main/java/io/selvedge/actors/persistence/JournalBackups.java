@@ -69,7 +69,7 @@ public final class JournalBackups {
      * @param mode identifies the single node that locks the journal during the import
      */
     public static long restore(
-            JournalSettings settings, JournalModeCheck mode, BackupRowSource rows)
+            JournalSettings settings, CloudNodeCountCheck mode, BackupRowSource rows)
             throws JournalException, IOException {
         try (var journal = Journal.open(settings, mode);
                 var connection = journal.reads().getConnection()) {

@@ -30,7 +30,7 @@ final class JournalLock implements AutoCloseable {
      * method throws.
      */
     static JournalLock acquire(
-            JournalDataSource dataSource, Connection connection, JournalModeCheck mode)
+            JournalDataSource dataSource, Connection connection, CloudNodeCountCheck mode)
             throws JournalException {
         var journalLock = new JournalLock(connection);
         try {
@@ -69,7 +69,7 @@ final class JournalLock implements AutoCloseable {
         }
     }
 
-    private void lock(JournalDataSource dataSource, JournalModeCheck mode)
+    private void lock(JournalDataSource dataSource, CloudNodeCountCheck mode)
             throws SQLException, JournalException {
         try (var statement = connection.createStatement()) {
             // Detect a failed host within 20 s instead of PostgreSQL's default of two hours.
@@ -84,7 +84,7 @@ final class JournalLock implements AutoCloseable {
         }
     }
 
-    private JournalException lockConflict(JournalDataSource dataSource, JournalModeCheck mode)
+    private JournalException lockConflict(JournalDataSource dataSource, CloudNodeCountCheck mode)
             throws SQLException {
         var sql = "SELECT node FROM authority_node WHERE alone = ? AND node <> ? ORDER BY node";
         var holders =
@@ -104,7 +104,7 @@ final class JournalLock implements AutoCloseable {
                 true);
     }
 
-    private void requireFabric(JournalDataSource dataSource, JournalModeCheck mode)
+    private void requireFabric(JournalDataSource dataSource, CloudNodeCountCheck mode)
             throws SQLException, JournalException {
         Sql.update(
                 connection,
@@ -120,7 +120,7 @@ final class JournalLock implements AutoCloseable {
         }
     }
 
-    private void registerNode(JournalModeCheck mode) throws SQLException {
+    private void registerNode(CloudNodeCountCheck mode) throws SQLException {
         Sql.update(connection, "DELETE FROM authority_node WHERE node = ?", mode.node());
         var sql = "INSERT INTO authority_node (node, alone, opened_at) VALUES (?, ?, ?)";
         Sql.update(connection, sql, mode.node(), mode.isAlone(), Timestamp.from(Instant.now()));

@@ -3,9 +3,9 @@
 package io.selvedge.actors.policy;
 
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityDecision;
+import io.selvedge.actors.entity.EntityDecisionBuilder;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
@@ -16,12 +16,12 @@ import io.selvedge.actors.policy.PolicyEntityEvent.Published;
 import io.selvedge.actors.policy.PolicyEntityEvent.Recovered;
 import io.selvedge.actors.policy.PolicyEntityEvent.Staged;
 import io.selvedge.actors.policy.PolicyEntityEvent.Withdrawn;
-import io.selvedge.actors.publication.PublicationState;
+import io.selvedge.actors.publication.PublishedRecordVersions;
 import io.selvedge.actors.publication.RecordRecovery;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.Payload;
-import io.selvedge.model.PolicyBucket;
+import io.selvedge.model.PolicySnapshotBucket;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
@@ -67,7 +67,8 @@ public final class PolicyEntity
     public EntityDecision<PolicyEntityEvent> decide(
             PolicyEntityState state, PolicyCommand command) {
         var builder =
-                new DecisionBuilder<PolicyEntityEvent, PolicyEntityState>(state, this::evolve);
+                new EntityDecisionBuilder<PolicyEntityEvent, PolicyEntityState>(
+                        state, this::evolve);
         switch (command) {
             case PolicyCommand.Stage(var revision, var records) -> {
                 var missing =
@@ -92,13 +93,13 @@ public final class PolicyEntity
     }
 
     /** Distinguishes a record that the journal has lost from a withdrawn record. */
-    private static boolean isLost(PublicationState published, SignedRecord record) {
+    private static boolean isLost(PublishedRecordVersions published, SignedRecord record) {
         var latest = new RecordVersion(published.epoch(), published.sequence());
         return record.version().compareTo(latest) > 0;
     }
 
     private void commit(
-            DecisionBuilder<PolicyEntityEvent, PolicyEntityState> builder,
+            EntityDecisionBuilder<PolicyEntityEvent, PolicyEntityState> builder,
             PolicyCommand.Commit commit) {
         var state = builder.state();
         var published = state.published();
@@ -149,7 +150,7 @@ public final class PolicyEntity
         return record.decode()
                 .<Payload>map(decoded ->
                         switch (decoded.payload()) {
-                            case PolicyBucket bucket -> bucket.emptied();
+                            case PolicySnapshotBucket bucket -> bucket.emptied();
                             case NodePods pods -> pods.emptied();
                             default -> decoded.payload();
                         })
@@ -157,7 +158,7 @@ public final class PolicyEntity
     }
 
     private static void audit(
-            DecisionBuilder<PolicyEntityEvent, PolicyEntityState> builder,
+            EntityDecisionBuilder<PolicyEntityEvent, PolicyEntityState> builder,
             String title,
             Bytes digest) {
         var known = builder.state().digests().getOrDefault(title, Bytes.EMPTY);
@@ -188,11 +189,11 @@ public final class PolicyEntity
             case Published(var record, var digest) ->
                     state.next(
                             published.inEpoch(record.version().epoch()).with(record),
-                            digests.plus(PublicationState.key(record), digest));
+                            digests.plus(PublishedRecordVersions.key(record), digest));
             case Recovered(var record) ->
                     state.next(
                             published.recovered(record),
-                            digests.plus(PublicationState.key(record), Bytes.EMPTY));
+                            digests.plus(PublishedRecordVersions.key(record), Bytes.EMPTY));
             case Withdrawn(var keys) -> state.next(published.without(keys), digests.minusAll(keys));
             case PolicyAdded(var title, var digest) ->
                     state.next(published, digests.plus(title, digest));

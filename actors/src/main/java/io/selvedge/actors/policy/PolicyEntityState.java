@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.policy;
 
-import io.selvedge.actors.publication.PublicationState;
+import io.selvedge.actors.publication.PublishedRecordVersions;
 import io.selvedge.model.Bytes;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
@@ -17,14 +17,16 @@ import org.pcollections.TreePMap;
  */
 public record PolicyEntityState(
         long revision,
-        PublicationState published,
+        PublishedRecordVersions published,
         PSortedMap<String, Bytes> digests,
         PSortedMap<String, UnsignedRecord> staged) {
     static final PolicyEntityState EMPTY =
-            new PolicyEntityState(0, PublicationState.EMPTY, TreePMap.empty(), TreePMap.empty());
+            new PolicyEntityState(
+                    0, PublishedRecordVersions.EMPTY, TreePMap.empty(), TreePMap.empty());
 
     /** Returns the next revision, which has no staged records. */
-    PolicyEntityState next(PublicationState nextPublished, PSortedMap<String, Bytes> nextDigests) {
+    PolicyEntityState next(
+            PublishedRecordVersions nextPublished, PSortedMap<String, Bytes> nextDigests) {
         return new PolicyEntityState(revision + 1, nextPublished, nextDigests, TreePMap.empty());
     }
 }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.policy;
 
-import io.selvedge.actors.publication.PublicationState;
+import io.selvedge.actors.publication.PublishedRecordVersions;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Digests;
 import io.selvedge.model.Payload;
@@ -40,6 +40,6 @@ public record UnsignedRecord(Scope scope, int type, Subject subject, Bytes paylo
 
     /** Returns the key under which the entity stores the record. */
     public String key() {
-        return PublicationState.key(new RecordType(type), subject);
+        return PublishedRecordVersions.key(new RecordType(type), subject);
     }
 }

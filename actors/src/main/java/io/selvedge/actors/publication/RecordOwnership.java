@@ -5,8 +5,8 @@ package io.selvedge.actors.publication;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.PolicyEntityIds;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
@@ -65,8 +65,9 @@ public final class RecordOwnership {
      */
     public static Subject membershipSubject(String cluster, Payload payload) {
         return switch (payload) {
-            case ClusterAdmission admission -> ClusterAdmission.subject(cluster, admission.name());
-            case ClusterProfile _ -> ClusterProfile.subject(cluster);
+            case ClusterSetAdmission admission ->
+                    ClusterSetAdmission.subject(cluster, admission.name());
+            case MemberClusterProfile _ -> MemberClusterProfile.subject(cluster);
             default -> new Subject(cluster, "membership");
         };
     }
@@ -109,7 +110,7 @@ public final class RecordOwnership {
                             .flatMap(holders)
                             .map(node -> new EntityId(EntityKind.NODE, node.toString()))
                             .orElse(new EntityId(EntityKind.FABRIC, cluster));
-            case Scope.Site _, Scope.ClusterSet _, Scope.OfCluster _, Scope.OfExports _ ->
+            case Scope.Site _, Scope.ClusterSet _, Scope.OfMemberCluster _, Scope.OfExports _ ->
                     new EntityId(EntityKind.FABRIC, cluster);
         };
     }
@@ -121,10 +122,10 @@ public final class RecordOwnership {
     public static Optional<RecordPublicKey> revoked(RecordSlot slot) {
         String uid = slot.subject().uid();
         return slot.type().equals(RecordType.REVOCATION)
-                        && uid.startsWith(PublicationBuilder.KEY_PREFIX)
+                        && uid.startsWith(RecordBatchBuilder.KEY_PREFIX)
                 ? Optional.of(
                         RecordPublicKey.ofHex(
-                                uid.substring(PublicationBuilder.KEY_PREFIX.length())))
+                                uid.substring(RecordBatchBuilder.KEY_PREFIX.length())))
                 : Optional.empty();
     }
 }

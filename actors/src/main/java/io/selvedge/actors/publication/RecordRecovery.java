@@ -27,7 +27,9 @@ public final class RecordRecovery {
      * from the journal. Several versions of the same record are returned in ascending order.
      */
     public static List<SignedRecord> missingRecords(
-            RecordPublicKey authority, PublicationState published, Collection<SignedRecord> found) {
+            RecordPublicKey authority,
+            PublishedRecordVersions published,
+            Collection<SignedRecord> found) {
         var missing = new ArrayList<SignedRecord>();
         var known = published;
         for (var record : found) {
@@ -45,7 +47,7 @@ public final class RecordRecovery {
      * part of record versions) exceeds the epoch of the recovered records.
      */
     public static Optional<CommandEnvelope> recoveryCommand(
-            String cluster, EntityId entity, PublicationState published) {
+            String cluster, EntityId entity, PublishedRecordVersions published) {
         return published.recoveredEpoch() > 0 && published.isStale()
                 ? Optional.of(
                         new CommandEnvelope(
@@ -54,7 +56,7 @@ public final class RecordRecovery {
     }
 
     /** Returns an upper bound for the versions of the recovered records. */
-    public static RecordVersion version(PublicationState published) {
+    public static RecordVersion version(PublishedRecordVersions published) {
         return new RecordVersion(published.recoveredEpoch(), published.sequence());
     }
 }

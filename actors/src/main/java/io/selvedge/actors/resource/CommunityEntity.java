@@ -3,7 +3,7 @@
 package io.selvedge.actors.resource;
 
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.publication.PublicationBuilder;
+import io.selvedge.actors.publication.RecordBatchBuilder;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
@@ -21,9 +21,9 @@ public final class CommunityEntity extends ResourceEntity {
     }
 
     @Override
-    PublicationBuilder publication(ResourceState state) {
+    RecordBatchBuilder publication(ResourceState state) {
         var scope = new Scope.OfCommunity(name);
-        var publication = new PublicationBuilder(state.published(), signer, cluster, scope);
+        var publication = new RecordBatchBuilder(state.published(), signer, cluster, scope);
         var subject = new Subject(cluster, scope.toString());
         if (state instanceof ResourceState.Active desired) {
             publication.publish(subject, desired.payload());

@@ -3,11 +3,11 @@
 package io.selvedge.actors.resource;
 
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.publication.PublicationBuilder;
-import io.selvedge.actors.publication.PublicationState;
+import io.selvedge.actors.publication.PublishedRecordVersions;
+import io.selvedge.actors.publication.RecordBatchBuilder;
 import io.selvedge.actors.publication.RecordOwnership;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.record.SignedRecord;
@@ -24,13 +24,13 @@ public final class MembershipEntity extends ResourceEntity {
     }
 
     @Override
-    PublicationBuilder publication(ResourceState state) {
+    RecordBatchBuilder publication(ResourceState state) {
         // Odd sequence numbers are left to the profiles that are signed for join requests.
         var last = state.published();
         var even =
-                new PublicationState(
+                new PublishedRecordVersions(
                         last.epoch(), last.sequence() | 1, last.recoveredEpoch(), last.records());
-        var publication = new PublicationBuilder(even, signer, cluster, null);
+        var publication = new RecordBatchBuilder(even, signer, cluster, null);
         if (state instanceof ResourceState.Active(_, var payload, _)) {
             publication.publishShared(
                     scope(payload), RecordOwnership.membershipSubject(cluster, payload), payload);
@@ -49,15 +49,15 @@ public final class MembershipEntity extends ResourceEntity {
     /** Prevents a cloud node with outdated files from undoing a join or a removal. */
     @Override
     boolean isStale(Payload desired, Payload current) {
-        return desired instanceof ClusterAdmission next
-                && current instanceof ClusterAdmission admission
+        return desired instanceof ClusterSetAdmission next
+                && current instanceof ClusterSetAdmission admission
                 && next.precedes(admission);
     }
 
     private Scope scope(Payload payload) {
         return switch (payload) {
-            case ClusterAdmission _ -> new Scope.ClusterSet();
-            case ClusterProfile _ -> new Scope.OfCluster(cluster);
+            case ClusterSetAdmission _ -> new Scope.ClusterSet();
+            case MemberClusterProfile _ -> new Scope.OfMemberCluster(cluster);
             default -> new Scope.Fabric();
         };
     }

@@ -5,9 +5,9 @@ package io.selvedge.actors.resource;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterMembership;
-import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.ClusterSetMembership;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.record.SignedRecord;
@@ -22,7 +22,7 @@ public sealed interface ResourceCommand extends EntityCommand {
             return switch (payload) {
                 case Payload.Community _ -> EntityKind.COMMUNITY;
                 case ServiceSpec _ -> EntityKind.SERVICE;
-                case ClusterAdmission _, ClusterMembership _, ClusterProfile _ ->
+                case ClusterSetAdmission _, ClusterSetMembership _, MemberClusterProfile _ ->
                         EntityKind.MEMBERSHIP;
                 default ->
                         throw new IllegalArgumentException(

@@ -3,14 +3,14 @@
 package io.selvedge.actors.resource;
 
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityDecision;
+import io.selvedge.actors.entity.EntityDecisionBuilder;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
-import io.selvedge.actors.publication.PublicationBuilder;
-import io.selvedge.actors.publication.PublicationState;
+import io.selvedge.actors.publication.PublishedRecordVersions;
+import io.selvedge.actors.publication.RecordBatchBuilder;
 import io.selvedge.actors.publication.RecordRecovery;
 import io.selvedge.actors.resource.ResourceState.Active;
 import io.selvedge.actors.resource.ResourceState.Removed;
@@ -41,7 +41,7 @@ public abstract sealed class ResourceEntity
     }
 
     /** Signs the records that the state requires and that are not published yet. */
-    abstract PublicationBuilder publication(ResourceState state);
+    abstract RecordBatchBuilder publication(ResourceState state);
 
     /** Returns whether this entity may have signed a record that nodes store under its subject. */
     boolean isOwn(SignedRecord record) {
@@ -58,7 +58,7 @@ public abstract sealed class ResourceEntity
 
     @Override
     public ResourceState empty() {
-        return new Unknown(PublicationState.EMPTY);
+        return new Unknown(PublishedRecordVersions.EMPTY);
     }
 
     @Override
@@ -68,7 +68,7 @@ public abstract sealed class ResourceEntity
                     "entity %s %s received a command for another kind of entity: %s"
                             .formatted(kind, name, command));
         }
-        var builder = new DecisionBuilder<ResourceEvent, ResourceState>(state, this::evolve);
+        var builder = new EntityDecisionBuilder<ResourceEvent, ResourceState>(state, this::evolve);
         switch (command) {
             case ResourceCommand.Declare(var version, var desired) -> {
                 boolean stale =
@@ -154,7 +154,7 @@ public abstract sealed class ResourceEntity
         };
     }
 
-    private void publish(DecisionBuilder<ResourceEvent, ResourceState> builder) {
+    private void publish(EntityDecisionBuilder<ResourceEvent, ResourceState> builder) {
         if (builder.state() instanceof Unknown) {
             return;
         }

@@ -3,7 +3,7 @@
 package io.selvedge.actors.resource;
 
 import io.selvedge.actors.entity.IntentVersion;
-import io.selvedge.actors.publication.PublicationState;
+import io.selvedge.actors.publication.PublishedRecordVersions;
 import io.selvedge.model.Payload;
 
 /**
@@ -13,40 +13,40 @@ import io.selvedge.model.Payload;
 public sealed interface ResourceState {
     IntentVersion intentVersion();
 
-    PublicationState published();
+    PublishedRecordVersions published();
 
-    ResourceState with(PublicationState published);
+    ResourceState with(PublishedRecordVersions published);
 
     /**
      * The state of a resource that has never been declared, although records of it may have been
      * recovered.
      */
-    record Unknown(PublicationState published) implements ResourceState {
+    record Unknown(PublishedRecordVersions published) implements ResourceState {
         @Override
         public IntentVersion intentVersion() {
             return IntentVersion.NONE;
         }
 
         @Override
-        public ResourceState with(PublicationState next) {
+        public ResourceState with(PublishedRecordVersions next) {
             return new Unknown(next);
         }
     }
 
     /** The state of a resource that is currently declared. */
-    record Active(IntentVersion intentVersion, Payload payload, PublicationState published)
+    record Active(IntentVersion intentVersion, Payload payload, PublishedRecordVersions published)
             implements ResourceState {
         @Override
-        public ResourceState with(PublicationState next) {
+        public ResourceState with(PublishedRecordVersions next) {
             return new Active(intentVersion, payload, next);
         }
     }
 
     /** The state of a resource that has been removed from the fabric. */
-    record Removed(IntentVersion intentVersion, PublicationState published)
+    record Removed(IntentVersion intentVersion, PublishedRecordVersions published)
             implements ResourceState {
         @Override
-        public ResourceState with(PublicationState next) {
+        public ResourceState with(PublishedRecordVersions next) {
             return new Removed(intentVersion, next);
         }
     }

@@ -3,7 +3,7 @@
 package io.selvedge.actors.resource;
 
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.publication.PublicationBuilder;
+import io.selvedge.actors.publication.RecordBatchBuilder;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceRecordSplitter;
@@ -24,8 +24,8 @@ public final class ServiceEntity extends ResourceEntity {
     }
 
     @Override
-    PublicationBuilder publication(ResourceState state) {
-        var publication = new PublicationBuilder(state.published(), signer, cluster, null);
+    RecordBatchBuilder publication(ResourceState state) {
+        var publication = new RecordBatchBuilder(state.published(), signer, cluster, null);
         var subject = ServiceRecordSplitter.subject(cluster, name);
         if (state instanceof ResourceState.Active desired) {
             publication.publishShared(Scope.OfService.of(name), subject, desired.payload());

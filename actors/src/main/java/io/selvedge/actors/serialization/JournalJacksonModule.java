@@ -82,7 +82,7 @@ public final class JournalJacksonModule extends SimpleModule {
                     FabricMemberIndex.class,
                     FabricMemberIndex.PageQuery.class,
                     KeyOwnerIndex.class,
-                    KeyOwnerIndex.Of.class,
+                    KeyOwnerIndex.OwnerQuery.class,
                     PolicyDigests.class,
                     PolicyDigests.PageQuery.class,
                     Payload.class,
@@ -91,11 +91,11 @@ public final class JournalJacksonModule extends SimpleModule {
 
     /** A mix-in that writes the name of the class. */
     @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
-    private interface WithTypeName {}
+    private interface TypeNameMixin {}
 
     /** A mix-in that omits the empty attributes of a pod, because pods appear in many events. */
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
-    interface CompactPodAttributes {
+    interface PodAttributesMixin {
         @JsonSetter(nulls = Nulls.AS_EMPTY)
         String zone();
 
@@ -145,12 +145,12 @@ public final class JournalJacksonModule extends SimpleModule {
     public void setupModule(SetupContext context) {
         super.setupModule(context);
         context.addDeserializers(new SortedMapDeserializers());
-        context.setMixInAnnotations(ServiceSpec.PodAttributes.class, CompactPodAttributes.class);
+        context.setMixInAnnotations(ServiceSpec.PodAttributes.class, PodAttributesMixin.class);
         for (var type : List.of(EntityCommand.class, EntityQuery.class, QueryResult.class)) {
-            context.setMixInAnnotations(type, WithTypeName.class);
+            context.setMixInAnnotations(type, TypeNameMixin.class);
         }
         for (var type : POLYMORPHIC_TYPES) {
-            context.setMixInAnnotations(type, WithTypeName.class);
+            context.setMixInAnnotations(type, TypeNameMixin.class);
             registerTypeNames(context, type);
         }
     }

@@ -9,7 +9,7 @@ import com.fasterxml.jackson.databind.node.BinaryNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.selvedge.model.Bytes;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import java.io.IOException;
 
 /**
@@ -31,7 +31,7 @@ final class RecordDeserializer extends StdDeserializer<SignedRecord> {
                 case null, default ->
                         context.reportInputMismatch(this, "signed record has no 'bytes' field");
             };
-        } catch (MalformedRecord malformed) {
+        } catch (MalformedRecordException malformed) {
             return context.reportInputMismatch(this, "%s", malformed.getMessage());
         }
     }

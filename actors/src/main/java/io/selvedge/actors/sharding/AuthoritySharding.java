@@ -12,10 +12,10 @@ import akka.cluster.sharding.typed.javadsl.EntityRef;
 import akka.cluster.typed.Cluster;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.selvedge.actors.persistence.JdbcMemberHeartbeats;
+import io.selvedge.actors.persistence.JdbcAkkaMemberHeartbeats;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.serialization.JournalJacksonModule;
-import io.selvedge.membership.ClusterComponent;
+import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.model.Bytes;
 import java.time.Duration;
 import java.util.List;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * entity runs on one node at a time. If two nodes run the same entity, the journal accepts each
  * sequence number from only one of them, and the other instance stops. Thread-safe.
  */
-public final class AuthoritySharding implements ClusterComponent {
+public final class AuthoritySharding implements AkkaClusterComponent {
     /**
      * The time that an entity gets to stop before it is stopped by force. A healthy entity recovers
      * and persists within seconds.
@@ -81,7 +81,7 @@ public final class AuthoritySharding implements ClusterComponent {
         kinds.forEach(kind -> init(sharding, settings, kind));
         running = sharding;
         var self = Cluster.get(system);
-        var interval = JdbcMemberHeartbeats.HEARTBEAT_INTERVAL;
+        var interval = JdbcAkkaMemberHeartbeats.HEARTBEAT_INTERVAL;
         var _ =
                 system.scheduler()
                         .scheduleWithFixedDelay(
@@ -114,7 +114,7 @@ public final class AuthoritySharding implements ClusterComponent {
             ClusterSharding sharding,
             ClusterShardingSettings settings,
             EntityShardingConfig<M> kind) {
-        boolean remembered = kind.retention() instanceof EntityShardingConfig.Retention.Remembered;
+        boolean remembered = kind.retention() instanceof EntityShardingConfig.Retention.Permanent;
         sharding.init(
                 Entity.of(
                                 kind.key(),

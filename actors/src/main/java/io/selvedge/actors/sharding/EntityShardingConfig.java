@@ -24,7 +24,7 @@ public record EntityShardingConfig<M>(
          * The entity remains in memory permanently. Akka remembers it and starts it again even if
          * it receives no message.
          */
-        record Remembered() implements Retention {}
+        record Permanent() implements Retention {}
 
         /**
          * The entity is passivated after it has received no message for the given time. The next

@@ -15,10 +15,10 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Serializes each {@link HmacMessage} as CBOR, authenticated with HMAC-SHA256 (RFC 2104) under a
- * key that only cloud nodes have. Edges are members of the same Akka cluster and could otherwise
- * send arbitrary commands to entities. A message without a valid HMAC is dropped before it is
- * deserialized.
+ * Serializes each {@link HmacAuthenticatedMessage} as CBOR, authenticated with HMAC-SHA256 (RFC
+ * 2104) under a key that only cloud nodes have. Edges are members of the same Akka cluster and
+ * could otherwise send arbitrary commands to entities. A message without a valid HMAC is dropped
+ * before it is deserialized.
  */
 public final class HmacSerializer extends SerializerWithStringManifest {
     /** The name of the setting that contains the hex-encoded HMAC key. */

@@ -6,9 +6,9 @@ import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityDecision;
+import io.selvedge.actors.entity.EntityDecisionBuilder;
 
 /**
  * The event-sourced entity that journals the history of the tunnel between two nodes. Each node's
@@ -24,7 +24,8 @@ public final class TunnelEntity implements Entity<TunnelCommand, TunnelEvent, Tu
     public EntityDecision<TunnelEvent> decide(TunnelState state, TunnelCommand command) {
         return switch (command) {
             case TunnelCommand.DeliverReports(var peer, var reports) -> {
-                var builder = new DecisionBuilder<TunnelEvent, TunnelState>(state, this::evolve);
+                var builder =
+                        new EntityDecisionBuilder<TunnelEvent, TunnelState>(state, this::evolve);
                 for (var each : reports) {
                     if (builder.state().accepts(each)) {
                         builder.emit(builder.state().corrected(each));

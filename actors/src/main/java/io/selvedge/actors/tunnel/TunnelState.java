@@ -7,7 +7,7 @@ import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.command.TunnelEvent.HealthChanged;
 import io.selvedge.actors.command.TunnelEvent.StageChanged;
 import io.selvedge.model.HybridTimestamp;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.Subject;
 import java.util.Set;
 import org.pcollections.PSortedMap;
@@ -22,11 +22,11 @@ import org.pcollections.TreePMap;
 public record TunnelState(PSortedMap<Subject, ReportedStage> ends) {
     static final TunnelState EMPTY = new TunnelState(TreePMap.empty());
 
-    private static final Set<Stage> INACTIVE_STAGES =
-            Set.of(Stage.PLANNED, Stage.REFUSED, Stage.REMOVED);
+    private static final Set<TunnelStage> INACTIVE_STAGES =
+            Set.of(TunnelStage.PLANNED, TunnelStage.REFUSED, TunnelStage.REMOVED);
 
     /** The stage that one node has last reported, and the origin of its last report. */
-    public record ReportedStage(Stage stage, ReportOrigin origin) {}
+    public record ReportedStage(TunnelStage stage, ReportOrigin origin) {}
 
     /**
      * Returns whether a report must be journaled. A node's reports arrive in order, so a report
@@ -38,8 +38,9 @@ public record TunnelState(PSortedMap<Subject, ReportedStage> ends) {
         if (last != null && event.origin().report().compareTo(last.origin().report()) <= 0) {
             return false;
         }
-        return lastStage(event) != Stage.REMOVED
-                || !(event instanceof StageChanged changed && changed.stage() == Stage.REMOVED);
+        return lastStage(event) != TunnelStage.REMOVED
+                || !(event instanceof StageChanged changed
+                        && changed.stage() == TunnelStage.REMOVED);
     }
 
     /**
@@ -53,17 +54,17 @@ public record TunnelState(PSortedMap<Subject, ReportedStage> ends) {
             case HealthChanged health -> new HealthChanged(health.change(), origin);
             case StageChanged(var stage, var path, var cause, _) -> {
                 boolean lost =
-                        stage == Stage.PLANNED
+                        stage == TunnelStage.PLANNED
                                 && cause.preexisting()
                                 && !INACTIVE_STAGES.contains(lastStage(event));
-                yield new StageChanged(lost ? Stage.LOST : stage, path, cause, origin);
+                yield new StageChanged(lost ? TunnelStage.LOST : stage, path, cause, origin);
             }
         };
     }
 
-    private Stage lastStage(TunnelEvent event) {
+    private TunnelStage lastStage(TunnelEvent event) {
         var last = ends.get(event.origin().reporter());
-        return last == null ? Stage.REMOVED : last.stage();
+        return last == null ? TunnelStage.REMOVED : last.stage();
     }
 
     /**
@@ -83,7 +84,8 @@ public record TunnelState(PSortedMap<Subject, ReportedStage> ends) {
 
     TunnelState with(TunnelEvent event) {
         // A node reports health only for a tunnel that it has planned.
-        var known = lastStage(event) == Stage.REMOVED ? Stage.PLANNED : lastStage(event);
+        var known =
+                lastStage(event) == TunnelStage.REMOVED ? TunnelStage.PLANNED : lastStage(event);
         var stage = event instanceof StageChanged changed ? changed.stage() : known;
         return new TunnelState(
                 ends.plus(event.origin().reporter(), new ReportedStage(stage, event.origin())));

@@ -19,7 +19,7 @@ import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.PathKind;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
@@ -102,12 +102,12 @@ public final class AuditEventFactory {
      * Returns a tunnel report from one end. The authority receives the report one hour after the
      * event.
      */
-    public AuditEvent reported(int reporter, int peer, Stage stage, double minute) {
+    public AuditEvent reported(int reporter, int peer, TunnelStage stage, double minute) {
         return reported(reporter, peer, stage, "a rule", minute);
     }
 
     /** Returns a report of a tunnel state that the node agent found at startup. */
-    AuditEvent foundAtStartup(int reporter, int peer, Stage stage, double minute) {
+    AuditEvent foundAtStartup(int reporter, int peer, TunnelStage stage, double minute) {
         return reported(reporter, peer, stage, ReportCause.of("a rule").asPreexisting(), minute);
     }
 
@@ -126,14 +126,14 @@ public final class AuditEventFactory {
         return toAuditEvent(id(node), event, minute + 60);
     }
 
-    AuditEvent reported(int reporter, int peer, Stage stage, String rule, double minute) {
+    AuditEvent reported(int reporter, int peer, TunnelStage stage, String rule, double minute) {
         var cause = ReportCause.of(rule, List.of("Community beijing/community:line@1.3"));
         return reported(reporter, peer, stage, cause, minute);
     }
 
     private AuditEvent reported(
-            int reporter, int peer, Stage stage, ReportCause cause, double minute) {
-        var path = stage == Stage.RELAYED ? PathKind.RELAY : PathKind.DIRECT;
+            int reporter, int peer, TunnelStage stage, ReportCause cause, double minute) {
+        var path = stage == TunnelStage.RELAYED ? PathKind.RELAY : PathKind.DIRECT;
         var event = new TunnelEvent.StageChanged(stage, path, cause, origin(reporter, minute));
         return toAuditEvent(tunnelId(reporter, peer), event, minute + 60);
     }
@@ -160,7 +160,8 @@ public final class AuditEventFactory {
     /** Stores a checkpoint that states that a tunnel's reports up to a time have expired. */
     public static void expire(Connection connection, int one, int other, double minute)
             throws SQLException {
-        var checkpoint = new AuditCheckpoint(1, minute(minute).toEpochMilli(), 0, new TreeMap<>());
+        var checkpoint =
+                new ExpiredEventsCheckpoint(1, minute(minute).toEpochMilli(), 0, new TreeMap<>());
         new JdbcAuditCheckpoints(connection).save(tunnelId(one, other), checkpoint);
     }
 
@@ -178,14 +179,14 @@ public final class AuditEventFactory {
                         declared(1, "edge1", "plant-a", 0),
                         declared(2, "edge2", "plant-b", 0),
                         community("line", 1, 1, 2),
-                        reported(1, 2, Stage.PLANNED, 2),
-                        reported(2, 1, Stage.PLANNED, 2),
-                        reported(1, 2, Stage.RELAYED, 3),
-                        reported(2, 1, Stage.RELAYED, 3),
-                        reported(1, 2, Stage.ESTABLISHED, 5),
-                        reported(2, 1, Stage.ESTABLISHED, 6),
-                        reported(1, 2, Stage.REKEYED, 9),
-                        reported(1, 2, Stage.LOST, 10),
+                        reported(1, 2, TunnelStage.PLANNED, 2),
+                        reported(2, 1, TunnelStage.PLANNED, 2),
+                        reported(1, 2, TunnelStage.RELAYED, 3),
+                        reported(2, 1, TunnelStage.RELAYED, 3),
+                        reported(1, 2, TunnelStage.ESTABLISHED, 5),
+                        reported(2, 1, TunnelStage.ESTABLISHED, 6),
+                        reported(1, 2, TunnelStage.REKEYED, 9),
+                        reported(1, 2, TunnelStage.LOST, 10),
                         declared(3, "edge3", "", 20),
                         removed(2, 30))
                 .toList();

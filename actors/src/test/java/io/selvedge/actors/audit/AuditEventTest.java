@@ -6,7 +6,7 @@ import static io.selvedge.actors.audit.AuditEventFactory.minute;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.HybridTimestamp;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -20,13 +20,13 @@ class AuditEventTest {
 
     @Test
     void keepsTimestampOfDelayedReport() {
-        var reported = factory.reported(1, 2, Stage.LOST, 10);
+        var reported = factory.reported(1, 2, TunnelStage.LOST, 10);
         assertThat(reported.withCorrectedTime(hlc(65))).isEqualTo(reported);
     }
 
     @Test
     void usesReceiveTimeWhenNodeClockIsAhead() {
-        var reported = factory.reported(1, 2, Stage.LOST, 10);
+        var reported = factory.reported(1, 2, TunnelStage.LOST, 10);
         var ahead = new AuditEvent(reported.entry().at(hlc(YEAR)), reported.changes(), null);
         assertThat(ahead.withCorrectedTime(hlc(65)).entry().happened()).isEqualTo(hlc(70));
         assertThat(ahead.withCorrectedTime(hlc(75)).entry().happened())
@@ -45,11 +45,14 @@ class AuditEventTest {
     @Test
     void delayedReportDoesNotRewindLastDecisionTime() {
         var ahead = factory.declared(1, "edge1", "", YEAR);
-        var late = factory.reported(1, 2, Stage.LOST, 10);
-        var known = JdbcAuditRecorder.Position.NONE.advance(ahead.entry()).advance(late.entry());
+        var late = factory.reported(1, 2, TunnelStage.LOST, 10);
+        var known =
+                JdbcAuditRecorder.RecordedPosition.NONE
+                        .advance(ahead.entry())
+                        .advance(late.entry());
         assertThat(known)
                 .isEqualTo(
-                        new JdbcAuditRecorder.Position(
+                        new JdbcAuditRecorder.RecordedPosition(
                                 late.entry().sequence(), ahead.entry().happened()));
     }
 

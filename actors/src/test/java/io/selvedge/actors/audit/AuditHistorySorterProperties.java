@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.AuditTrail.Query;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -25,8 +25,12 @@ class AuditHistorySorterProperties {
     /** One second, expressed in minutes, the time unit of {@link AuditEventFactory}. */
     private static final double SECOND = 1 / 60.0;
 
-    private static final List<Stage> TUNNEL_UP_STAGES =
-            List.of(Stage.ESTABLISHED, Stage.RELAYED, Stage.MOVED, Stage.REKEYED);
+    private static final List<TunnelStage> TUNNEL_UP_STAGES =
+            List.of(
+                    TunnelStage.ESTABLISHED,
+                    TunnelStage.RELAYED,
+                    TunnelStage.MOVED,
+                    TunnelStage.REKEYED);
 
     @Property(tries = 300)
     void neverShowsTunnelUpAfterItsRemoval(@ForAll long seed) {
@@ -78,7 +82,8 @@ class AuditHistorySorterProperties {
         double start = lifecycle + clockSkew;
         var rule = "lifecycle " + lifecycle;
         reports.add(
-                factory.reported(end, 3 - end, Stage.PLANNED, rule, start + randomDelay(random)));
+                factory.reported(
+                        end, 3 - end, TunnelStage.PLANNED, rule, start + randomDelay(random)));
         double pollTime = start + 10 * SECOND;
         for (int pollsLeft = random.nextInt(4); pollsLeft >= 0; pollsLeft--) {
             // The last poll happens just before the tunnel is removed.
@@ -91,7 +96,7 @@ class AuditHistorySorterProperties {
                 factory.reported(
                         end,
                         3 - end,
-                        Stage.REMOVED,
+                        TunnelStage.REMOVED,
                         rule,
                         start + (22.1 + 2 * random.nextDouble()) * SECOND));
     }

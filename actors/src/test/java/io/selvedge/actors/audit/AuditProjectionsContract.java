@@ -138,7 +138,7 @@ abstract class AuditProjectionsContract {
                         new PolicyEntityEvent.PolicyChanged("NetworkPolicy shop/web", digest)));
         kit.spawn(
                 new AuditProjections(journal, () -> false)
-                        .projection(kit.system(), AuditProjections.Source.POLICIES));
+                        .projection(kit.system(), AuditProjections.ProjectionSource.POLICIES));
         await().atMost(TIMEOUT).until(() -> count("history") == 4);
 
         assertThat(sequenceNumbers("network-policies")).containsExactly(1L, 2L, 3L, 4L);
@@ -153,7 +153,7 @@ abstract class AuditProjectionsContract {
 
     private void startProjections() {
         var projections = new AuditProjections(journal, () -> false);
-        for (var source : AuditProjections.Source.ALL) {
+        for (var source : AuditProjections.ProjectionSource.ALL) {
             if (source.kind() == EntityKind.NODE || source.kind() == EntityKind.TUNNEL) {
                 kit.spawn(projections.projection(kit.system(), source));
             }

@@ -9,7 +9,7 @@ import io.selvedge.actors.audit.AuditTrail.Query;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.persistence.TestJournals;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.postgres.PostgresExtension;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -105,7 +105,7 @@ class AuditScaleTest {
     }
 
     private AuditEvent planned(int tunnel) {
-        return factory.reported(firstNode(tunnel), secondNode(tunnel), Stage.PLANNED, 1);
+        return factory.reported(firstNode(tunnel), secondNode(tunnel), TunnelStage.PLANNED, 1);
     }
 
     /**
@@ -114,7 +114,7 @@ class AuditScaleTest {
      */
     private AuditEvent changed(int event) {
         int tunnel = random.nextInt(random.nextInt(10) == 0 ? TUNNELS : TUNNELS / 10);
-        var changes = List.of(Stage.RELAYED, Stage.ESTABLISHED, Stage.LOST);
+        var changes = List.of(TunnelStage.RELAYED, TunnelStage.ESTABLISHED, TunnelStage.LOST);
         var change = changes.get(random.nextInt(changes.size()));
         double late = random.nextInt(50) == 0 ? random.nextDouble() * 2 : 1;
         double minute = 1 + event / 1_000.0 * Math.min(1, late);

@@ -11,7 +11,7 @@ import io.selvedge.actors.audit.AuditTrail.Query;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.Report;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Role;
 import java.util.ArrayList;
@@ -60,7 +60,7 @@ abstract class AuditTrailContract {
     @Test
     void dropsTunnelWhenOnlyOneEndReportsRemoval() throws Exception {
         record(factory.sampleHour());
-        record(List.of(factory.reported(1, 2, Stage.REMOVED, 12)));
+        record(List.of(factory.reported(1, 2, TunnelStage.REMOVED, 12)));
 
         assertThat(trail().statusAt(minute(11)).tunnels()).hasSize(1);
         assertThat(trail().statusAt(minute(13)).tunnels()).isEmpty();
@@ -71,10 +71,10 @@ abstract class AuditTrailContract {
         record(factory.sampleHour());
         record(
                 List.of(
-                        factory.reported(1, 2, Stage.REMOVED, 12),
-                        factory.reported(1, 2, Stage.ESTABLISHED, 13),
-                        factory.foundAtStartup(2, 1, Stage.ESTABLISHED, 14),
-                        factory.foundAtStartup(2, 1, Stage.ESTABLISHED, 15)));
+                        factory.reported(1, 2, TunnelStage.REMOVED, 12),
+                        factory.reported(1, 2, TunnelStage.ESTABLISHED, 13),
+                        factory.foundAtStartup(2, 1, TunnelStage.ESTABLISHED, 14),
+                        factory.foundAtStartup(2, 1, TunnelStage.ESTABLISHED, 15)));
 
         assertThat(trail().statusAt(minute(16)).tunnels().getFirst().since()).isEqualTo(minute(13));
     }
@@ -92,8 +92,8 @@ abstract class AuditTrailContract {
 
     @Test
     void insertsDelayedEventAtItsEventTime() throws Exception {
-        record(List.of(factory.reported(1, 2, Stage.LOST, 10)));
-        record(List.of(factory.reported(2, 1, Stage.RELAYED, 4)));
+        record(List.of(factory.reported(1, 2, TunnelStage.LOST, 10)));
+        record(List.of(factory.reported(2, 1, TunnelStage.RELAYED, 4)));
         record(List.of(factory.declared(1, "edge1", "", 0), factory.declared(2, "edge2", "", 0)));
         assertThat(entries(Query.of(EntityKind.TUNNEL, "edge1|edge2")))
                 .extracting(HistoryEntry::event)
@@ -138,8 +138,8 @@ abstract class AuditTrailContract {
         assertThat(entries(new Query(null, name, null, null, last, 10, true))).isEmpty();
         record(
                 List.of(
-                        factory.reported(2, 1, Stage.LOST, 1),
-                        factory.reported(1, 2, Stage.MOVED, 12)));
+                        factory.reported(2, 1, TunnelStage.LOST, 1),
+                        factory.reported(1, 2, TunnelStage.MOVED, 12)));
         assertThat(entries(new Query(null, name, null, null, last, 1, true)))
                 .as("entries are paged in journal order, not by event time")
                 .extracting(HistoryEntry::sequence)
@@ -164,7 +164,7 @@ abstract class AuditTrailContract {
                 .as("the worse of the states that the two ends report")
                 .isEqualTo(TunnelHealth.RELAYED);
         assertThat(tunnel.ends())
-                .extracting(FabricStatus.End::state)
+                .extracting(FabricStatus.TunnelEnd::state)
                 .containsExactly(TunnelHealth.ESTABLISHED, TunnelHealth.RELAYED);
         assertThat(trail().statusAt(minute(8)).tunnels().getFirst().state())
                 .isEqualTo(TunnelHealth.ESTABLISHED);
@@ -188,10 +188,10 @@ abstract class AuditTrailContract {
     @Test
     void keepsTunnelAgeWhenAgentRestarts() throws Exception {
         record(List.of(factory.declared(1, "edge1", "", 0), factory.declared(2, "edge2", "", 0)));
-        record(List.of(factory.reported(1, 2, Stage.ESTABLISHED, 5)));
-        record(List.of(factory.foundAtStartup(1, 2, Stage.ESTABLISHED, 20)));
+        record(List.of(factory.reported(1, 2, TunnelStage.ESTABLISHED, 5)));
+        record(List.of(factory.foundAtStartup(1, 2, TunnelStage.ESTABLISHED, 20)));
         assertThat(trail().statusAt(minute(25)).tunnels().getFirst().since()).isEqualTo(minute(5));
-        record(List.of(factory.foundAtStartup(1, 2, Stage.RELAYED, 30)));
+        record(List.of(factory.foundAtStartup(1, 2, TunnelStage.RELAYED, 30)));
         assertThat(trail().statusAt(minute(35)).tunnels().getFirst().since()).isEqualTo(minute(30));
         assertThat(entries(Query.of(null, "edge1|edge2")))
                 .as("the history contains every report")
@@ -263,7 +263,7 @@ abstract class AuditTrailContract {
                                 2,
                                 new Report.Started(ReportCause.of("the node agent started")),
                                 14),
-                        factory.foundAtStartup(2, 1, Stage.ESTABLISHED, 14),
+                        factory.foundAtStartup(2, 1, TunnelStage.ESTABLISHED, 14),
                         factory.tunnelHealth(1, 2, HealthChange.Level.HEALTHY, "recovered", 20),
                         factory.tunnelHealth(2, 1, HealthChange.Level.HEALTHY, "recovered", 20)));
 
@@ -311,8 +311,8 @@ abstract class AuditTrailContract {
                         factory.tunnelHealth(2, 1, HealthChange.Level.DOWN, "dropped", 10),
                         factory.tunnelHealth(2, 1, HealthChange.Level.HEALTHY, "recovered", 12),
                         factory.tunnelHealth(1, 2, HealthChange.Level.DOWN, "no reply", 14),
-                        factory.reported(1, 2, Stage.REMOVED, 16),
-                        factory.reported(1, 2, Stage.ESTABLISHED, 17)));
+                        factory.reported(1, 2, TunnelStage.REMOVED, 16),
+                        factory.reported(1, 2, TunnelStage.ESTABLISHED, 17)));
         assertThat(Stream.of(11, 13, 15, 18).map(minute -> tunnelAt(minute).state()))
                 .containsExactly(
                         TunnelHealth.DOWN,
@@ -337,7 +337,7 @@ abstract class AuditTrailContract {
     void keepsNamesOfRemovedAndReenrolledNodes() throws Exception {
         record(factory.sampleHour());
         record(List.of(factory.declared(4, "edge2", "", 40)));
-        var history = new NamedHistory(trail());
+        var history = new NodeNameHistoryQuery(trail());
 
         assertThat(trail().statusAt(minute(35)).communities().getFirst().members())
                 .containsExactly("edge1", "edge2");
@@ -358,8 +358,8 @@ abstract class AuditTrailContract {
                 List.of(
                         factory.declared(1, "cloud1", "", Role.CONNECTOR, 0),
                         factory.declared(2, "edge2", "", 0),
-                        factory.reported(1, 2, Stage.ESTABLISHED, 1),
-                        factory.reported(2, 1, Stage.ESTABLISHED, 1)));
+                        factory.reported(1, 2, TunnelStage.ESTABLISHED, 1),
+                        factory.reported(2, 1, TunnelStage.ESTABLISHED, 1)));
     }
 
     private FabricStatus.Tunnel tunnelAt(int minute) {
@@ -378,7 +378,7 @@ abstract class AuditTrailContract {
     @Test
     void omitsTunnelsToRemovedOrUnknownNodes() throws Exception {
         record(factory.sampleHour());
-        record(List.of(factory.reported(1, 7, Stage.ESTABLISHED, 31)));
+        record(List.of(factory.reported(1, 7, TunnelStage.ESTABLISHED, 31)));
         assertThat(trail().statusAt(minute(29)).tunnels()).hasSize(1);
         assertThat(trail().statusAt(minute(40)).tunnels()).isEmpty();
         assertThat(FabricTopology.of(trail().statusAt(minute(40))).links()).isEmpty();
@@ -398,7 +398,7 @@ abstract class AuditTrailContract {
             for (int n = 0; n < 60; n++) {
                 int one = random.nextInt(3);
                 int other = (one + 1 + random.nextInt(2)) % 3;
-                var changes = Stage.values();
+                var changes = TunnelStage.values();
                 var change = changes[random.nextInt(changes.length)];
                 // Use whole minutes, so that some events have the same timestamp.
                 int minute = 1 + random.nextInt(30);

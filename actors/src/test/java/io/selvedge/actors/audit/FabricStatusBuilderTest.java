@@ -5,7 +5,7 @@ package io.selvedge.actors.audit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.audit.FabricStatus.Tunnel;
-import io.selvedge.actors.audit.FabricStatusBuilder.DatedFact;
+import io.selvedge.actors.audit.FabricStatusBuilder.TimestampedFact;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import java.time.Instant;
@@ -38,7 +38,7 @@ class FabricStatusBuilderTest {
         add(EntityKind.NODE, "a", new AuditFact.NodeAllocation("100.71.0.1", List.of()));
         var later = Instant.EPOCH.plusSeconds(9);
         builder.add(
-                new DatedFact(
+                new TimestampedFact(
                         new EntityId(EntityKind.NODE, "a"),
                         later,
                         new AuditFact.OfNode(
@@ -61,6 +61,6 @@ class FabricStatusBuilderTest {
     }
 
     private void add(EntityKind kind, String id, AuditFact fact) {
-        builder.add(new DatedFact(new EntityId(kind, id), Instant.EPOCH, fact, null));
+        builder.add(new TimestampedFact(new EntityId(kind, id), Instant.EPOCH, fact, null));
     }
 }

@@ -102,7 +102,7 @@ final class FlappingFabric implements AutoCloseable {
                                         desired.localRoutes()));
         project();
         trail().nodeNames().forEach((subject, name) -> subjects.put(name, subject));
-        send(new NodeCommand.OpenReportEpoch(new ReportMessage.Hello(7, 0), now()));
+        send(new NodeCommand.OpenReportEpoch(new ReportMessage.OpenEpoch(7, 0), now()));
     }
 
     /** Advances the simulated time. The projections do not run in the meantime. */
@@ -118,7 +118,9 @@ final class FlappingFabric implements AutoCloseable {
                                 new HybridTimestamp(now().toEpochMilli(), 0),
                                 new Report.Tunnel(
                                         Subject.parse(subject("node2")),
-                                        direct ? Report.Stage.ESTABLISHED : Report.Stage.RELAYED,
+                                        direct
+                                                ? Report.TunnelStage.ESTABLISHED
+                                                : Report.TunnelStage.RELAYED,
                                         direct ? Report.PathKind.DIRECT : Report.PathKind.RELAY,
                                         ReportCause.of("the uplink changed"))));
             }
@@ -158,7 +160,7 @@ final class FlappingFabric implements AutoCloseable {
     void project() {
         var projections = new AuditProjections(journal, () -> false);
         var running =
-                AuditProjections.Source.ALL.stream()
+                AuditProjections.ProjectionSource.ALL.stream()
                         .filter(source -> count("event_tag WHERE tag = '" + source.tag() + "'") > 0)
                         .map(source -> kit.spawn(projections.projection(kit.system(), source)))
                         .toList();

@@ -6,7 +6,7 @@ import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.persistence.TestJournals;
 import java.nio.file.Path;
 
-class H2AuditReplayTest extends AuditReplayContract {
+class H2AuditReplayTest extends AuditStatusReaderContract {
     @Override
     JournalSettings settings(Path directory) {
         return TestJournals.file(directory);

@@ -100,9 +100,9 @@ abstract class JournalRetentionContract {
         assertThat(history(fabric, "node2", null).expiredUntil()).isNull();
         assertThat(trail.statusAt(recent)).isEqualTo(status);
         var early = fabric.now().minus(Duration.ofDays(390));
-        assertThatThrownBy(() -> trail.statusAt(early)).isInstanceOf(AuditExpired.class);
-        var replay = new JdbcAuditReplay(fabric.journal().reads());
-        assertThatThrownBy(() -> replay.statusAt(early)).isInstanceOf(AuditExpired.class);
+        assertThatThrownBy(() -> trail.statusAt(early)).isInstanceOf(AuditExpiredException.class);
+        var replay = new JdbcAuditStatusReader(fabric.journal().reads());
+        assertThatThrownBy(() -> replay.statusAt(early)).isInstanceOf(AuditExpiredException.class);
         assertThat(replay.changeAfter(Instant.EPOCH)).isEqualTo(trail.expiredUntil());
     }
 
@@ -199,18 +199,18 @@ abstract class JournalRetentionContract {
     }
 
     private void prune() {
-        new JournalPruning(fabric.journal(), RETENTION, InstantSource.fixed(fabric.now()))
+        new JournalPruningScheduler(fabric.journal(), RETENTION, InstantSource.fixed(fabric.now()))
                 .prune(fabric.system());
     }
 
     private JournalPruner pruner(DataSource database) {
-        return new JournalPruner(database, AuditHandler.mapper(fabric.system()));
+        return new JournalPruner(database, AuditProjectionHandler.mapper(fabric.system()));
     }
 
     private static HistoryResult.Entries history(
             FlappingFabric of, String name, @Nullable Instant since) {
         var query = new Query(null, name, since, null, 0, AuditTrail.MAX_LIMIT, true);
-        return (HistoryResult.Entries) new NamedHistory(of.trail()).query(query).result();
+        return (HistoryResult.Entries) new NodeNameHistoryQuery(of.trail()).query(query).result();
     }
 
     /** Returns connections that run an action before each call of one of their methods. */

@@ -12,8 +12,8 @@ import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.actors.publication.RecordOwnership;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.model.AddressTranslation;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterMembership;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.Payload;
 import java.time.Instant;
 import java.util.TreeMap;
@@ -24,9 +24,9 @@ import org.junit.jupiter.api.Test;
 class MembershipHistoryTest {
     @Test
     void hostShowsAdmissionAndRemovalUnderTheMembersName() {
-        var admitted = (ClusterAdmission) SampleJournals.clusterSetPayloads().getFirst();
+        var admitted = (ClusterSetAdmission) SampleJournals.clusterSetPayloads().getFirst();
         var removed =
-                new ClusterAdmission(
+                new ClusterSetAdmission(
                         admitted.name(),
                         admitted.root(),
                         admitted.podCidrs(),
@@ -49,9 +49,9 @@ class MembershipHistoryTest {
 
     @Test
     void hostShowsThatAMemberLeft() {
-        var admitted = (ClusterAdmission) SampleJournals.clusterSetPayloads().getFirst();
+        var admitted = (ClusterSetAdmission) SampleJournals.clusterSetPayloads().getFirst();
         var left =
-                new ClusterAdmission(
+                new ClusterSetAdmission(
                         admitted.name(),
                         admitted.root(),
                         admitted.podCidrs(),
@@ -71,14 +71,14 @@ class MembershipHistoryTest {
 
     @Test
     void memberShowsJoinAndLeaveUnderTheHostsName() {
-        var joined = (ClusterMembership) SampleJournals.clusterSetPayloads().get(1);
+        var joined = (ClusterSetMembership) SampleJournals.clusterSetPayloads().get(1);
 
         assertThat(audit(joined).name()).isEqualTo("wuhan");
         assertThat(audit(joined).entry().message())
                 .startsWith("joined the cluster set of host wuhan");
         assertThat(
                         audit(
-                                        new ClusterMembership(
+                                        new ClusterSetMembership(
                                                 "wuhan",
                                                 joined.hostRoot(),
                                                 false,
@@ -91,7 +91,7 @@ class MembershipHistoryTest {
                 .startsWith("left the cluster set");
         assertThat(
                         audit(
-                                        new ClusterMembership(
+                                        new ClusterSetMembership(
                                                 "beijing",
                                                 joined.hostRoot(),
                                                 true,
@@ -106,8 +106,8 @@ class MembershipHistoryTest {
 
     @Test
     void aProjectionReadsTheEventsOfMemberships() {
-        assertThat(AuditProjections.Source.ALL)
-                .extracting(AuditProjections.Source::tag)
+        assertThat(AuditProjections.ProjectionSource.ALL)
+                .extracting(AuditProjections.ProjectionSource::tag)
                 .containsOnlyOnce(
                         PersistenceIds.tag(new EntityId(EntityKind.MEMBERSHIP, "shanghai")));
     }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-import io.selvedge.actors.audit.FabricStatusBuilder.DatedFact;
+import io.selvedge.actors.audit.FabricStatusBuilder.TimestampedFact;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import java.time.Instant;
@@ -112,7 +112,7 @@ public final class MemoryAuditTrail implements AuditTrail, EntityNameResolver {
             var since = last.get(part);
             if (change.fact() != null && since != null) {
                 var at = Instant.ofEpochMilli(since.millis());
-                builder.add(new DatedFact(part.entity(), at, change.fact(), null));
+                builder.add(new TimestampedFact(part.entity(), at, change.fact(), null));
             }
         });
         health.forEach((part, changes) -> {
@@ -121,7 +121,7 @@ public final class MemoryAuditTrail implements AuditTrail, EntityNameResolver {
             var fact = valid == null ? null : valid.getValue().fact();
             if (valid != null && fact != null) {
                 builder.add(
-                        new DatedFact(
+                        new TimestampedFact(
                                 part.entity(),
                                 Instant.ofEpochMilli(valid.getKey()),
                                 fact,

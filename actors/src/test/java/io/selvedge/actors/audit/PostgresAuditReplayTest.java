@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("postgres")
 @SharesFixture("postgres")
-class PostgresAuditReplayTest extends AuditReplayContract {
+class PostgresAuditReplayTest extends AuditStatusReaderContract {
     @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
     @Override

@@ -96,7 +96,7 @@ final class AuthorityHarness {
     void recoverRecords(RecordOwnership owners, Collection<SignedRecord> stored, Faults faults) {
         for (var now : List.of(faults, Faults.NONE, Faults.NONE)) {
             authority.injectFaults(now);
-            IntentRouter.recoveryCommands(owners, stored).forEach(authority::send);
+            IntentCommandRouter.recoveryCommands(owners, stored).forEach(authority::send);
             authority.settle();
         }
     }
@@ -109,19 +109,19 @@ final class AuthorityHarness {
      * Returns a router that sends the intent either in chunks of the default size or in small
      * chunks of random size.
      */
-    private IntentRouter router(DesiredState desired) {
+    private IntentCommandRouter router(DesiredState desired) {
         var keys = new TreeMap<String, NodeKeys>();
         desired.registrations()
                 .forEach((name, pair) ->
                         keys.put(name, new NodeKeys(pair.recordKey(), pair.ikeKey())));
-        return new IntentRouter(
+        return new IntentCommandRouter(
                 desired.intent(),
                 keys,
                 new TreeSet<>(),
                 random.nextBoolean() ? MessageChunks.MAX_BYTES : 1 + random.nextInt(200));
     }
 
-    private void pass(IntentRouter router, DesiredState desired) {
+    private void pass(IntentCommandRouter router, DesiredState desired) {
         var randomBytes = new byte[32];
         random.nextBytes(randomBytes);
         var known = authority.directory().orElse(FabricMemberIndex.EMPTY);

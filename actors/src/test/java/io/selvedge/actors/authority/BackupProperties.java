@@ -247,8 +247,8 @@ class BackupProperties {
     }
 
     /**
-     * Returns the backup with the start of a new epoch appended, as {@code NewEpochAppender} does
-     * during a restore.
+     * Returns the backup with the start of a new epoch appended, as {@code RestoreEpochAppender}
+     * does during a restore.
      */
     private static List<JournaledEvent> imported(List<JournaledEvent> backup) {
         var imported = new ArrayList<>(backup);

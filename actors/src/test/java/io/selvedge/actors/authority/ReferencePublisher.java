@@ -207,7 +207,7 @@ final class ReferencePublisher {
         return new NodeGrant(
                 node.name(),
                 node.roles(),
-                BackboneSelector.site(node),
+                BackboneTunnelSelector.site(node),
                 node.zone(),
                 node.region(),
                 address,
@@ -286,6 +286,6 @@ final class ReferencePublisher {
     static Map<String, SortedSet<String>> backbone(Collection<NodeIntent> nodes) {
         var byName = new TreeMap<String, NodeIntent>();
         nodes.forEach(node -> byName.put(node.name(), node));
-        return new BackboneSelector().update(PersistentSortedMap.copyOf(byName));
+        return new BackboneTunnelSelector().update(PersistentSortedMap.copyOf(byName));
     }
 }

@@ -14,26 +14,26 @@ import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterMembership;
-import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
-import io.selvedge.model.PolicyIndex;
 import io.selvedge.model.PolicyIntent;
+import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.PathKind;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.ReportMessage.Batch;
-import io.selvedge.wire.ReportMessage.Hello;
+import io.selvedge.wire.ReportMessage.OpenEpoch;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,7 +72,7 @@ public final class SampleJournals {
         harness.authority.send(
                 new CommandEnvelope(
                         "beijing/uid-1",
-                        new NodeCommand.OpenReportEpoch(new Hello(7, 0), RECEIVED)));
+                        new NodeCommand.OpenReportEpoch(new OpenEpoch(7, 0), RECEIVED)));
         harness.authority.settle();
         harness.authority.send(
                 new CommandEnvelope(
@@ -81,9 +81,9 @@ public final class SampleJournals {
         var index =
                 List.of(
                         UnsignedRecord.of(
-                                PolicyIndex.SCOPE,
-                                PolicyIndex.subject("beijing"),
-                                new PolicyIndex(true, false, 1, new TreeMap<>())));
+                                PolicySnapshotIndex.SCOPE,
+                                PolicySnapshotIndex.subject("beijing"),
+                                new PolicySnapshotIndex(true, false, 1, new TreeMap<>())));
         for (var command :
                 List.of(
                         new PolicyCommand.Commit(1, 0, List.of(), index, List.of()),
@@ -107,7 +107,7 @@ public final class SampleJournals {
                             new HybridTimestamp(number, 0),
                             new Report.Tunnel(
                                     Subject.parse("beijing/uid-3"),
-                                    Stage.RELAYED,
+                                    TunnelStage.RELAYED,
                                     PathKind.RELAY,
                                     ReportCause.of("relay at once"))));
         }
@@ -122,7 +122,7 @@ public final class SampleJournals {
         var keys = FabricFixture.keys(50, 0);
         var pods = new TreeSet<>(List.of(Cidr.parse("10.101.0.0/16")));
         var connector =
-                new ClusterProfile.Connector(
+                new MemberClusterProfile.Connector(
                         "node0",
                         keys.recordKey(),
                         keys.ikeKey(),
@@ -130,7 +130,7 @@ public final class SampleJournals {
                         List.of(IpAddress.parse("203.0.113.9")),
                         0);
         return List.of(
-                new ClusterAdmission(
+                new ClusterSetAdmission(
                         "shanghai",
                         keys.recordKey(),
                         pods,
@@ -143,7 +143,7 @@ public final class SampleJournals {
                         false,
                         0,
                         AddressTranslation.NONE),
-                new ClusterMembership(
+                new ClusterSetMembership(
                         "wuhan",
                         keys.recordKey(),
                         true,
@@ -151,7 +151,7 @@ public final class SampleJournals {
                         new TreeSet<>(),
                         new TreeSet<>(),
                         0),
-                new ClusterProfile(
+                new MemberClusterProfile(
                         "pudong",
                         "east",
                         List.of(Bytes.ofHex("0102")),
@@ -164,7 +164,7 @@ public final class SampleJournals {
         var pods = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
         var attributes =
                 ServiceSpec.PodAttributes.DEFAULT
-                        .withCondition(ServiceSpec.Condition.DRAINING)
+                        .withCondition(ServiceSpec.EndpointCondition.DRAINING)
                         .withHints(List.of("node1"), List.of());
         pods.put(
                 "node1",

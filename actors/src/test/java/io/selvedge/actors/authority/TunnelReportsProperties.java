@@ -14,7 +14,7 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.node.NodeState;
 import io.selvedge.wire.ReportMessage.Batch;
-import io.selvedge.wire.ReportMessage.Hello;
+import io.selvedge.wire.ReportMessage.OpenEpoch;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -81,7 +81,7 @@ class TunnelReportsProperties {
 
     private static CommandEnvelope open(long nonce) {
         return new CommandEnvelope(
-                NODE.id(), new NodeCommand.OpenReportEpoch(new Hello(nonce, 0), RECEIVED));
+                NODE.id(), new NodeCommand.OpenReportEpoch(new OpenEpoch(nonce, 0), RECEIVED));
     }
 
     private static CommandEnvelope take(Batch batch) {

@@ -8,8 +8,8 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.authority.FabricFixture;
+import io.selvedge.actors.behavior.EntityMessage.CommandReply;
 import io.selvedge.actors.behavior.EntityMessage.CommandRequest;
-import io.selvedge.actors.behavior.EntityMessage.Outcome;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.NodeSpec;
@@ -47,7 +47,7 @@ class EntityBehaviorTest {
                                     .resolve());
             try {
                 var callbacks = new EntityBehavior.Callbacks(_ -> {}, sent::add);
-                var replies = kit.<Outcome>createTestProbe();
+                var replies = kit.<CommandReply>createTestProbe();
                 var declare = new NodeCommand.Declare(new IntentVersion(1, 1), spec);
 
                 kit.spawn(EntityBehavior.create(id, definition, callbacks))

@@ -8,8 +8,8 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.serialization.SerializationExtension;
 import akka.serialization.Serializers;
 import com.typesafe.config.ConfigFactory;
+import io.selvedge.actors.behavior.EntityMessage.CommandReply;
 import io.selvedge.actors.behavior.EntityMessage.CommandRequest;
-import io.selvedge.actors.behavior.EntityMessage.Outcome;
 import io.selvedge.actors.behavior.EntityMessage.QueryReply;
 import io.selvedge.actors.behavior.EntityMessage.QueryRequest;
 import io.selvedge.actors.command.FabricCommand;
@@ -36,13 +36,13 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Report.PathKind;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage.Batch;
-import io.selvedge.wire.ReportMessage.Hello;
+import io.selvedge.wire.ReportMessage.OpenEpoch;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -84,7 +84,7 @@ class EntityMessageTest {
                         .toList();
         var origin = new ReportOrigin(EDGE, new ReportId(1, 2), AT, new HybridTimestamp(7, 1), AT);
         return Stream.of(
-                new NodeCommand.OpenReportEpoch(new Hello(Long.MIN_VALUE, 3), AT),
+                new NodeCommand.OpenReportEpoch(new OpenEpoch(Long.MIN_VALUE, 3), AT),
                 new NodeCommand.AcceptReports(new Batch(1, 2, 3, reports), AT),
                 new FabricCommand.Prune(
                         new IntentVersion(1, 7),
@@ -96,7 +96,7 @@ class EntityMessageTest {
                         EDGE,
                         List.of(
                                 new TunnelEvent.StageChanged(
-                                        Stage.MOVED,
+                                        TunnelStage.MOVED,
                                         PathKind.LAN,
                                         ReportCause.of("a rule"),
                                         origin))));
@@ -111,7 +111,7 @@ class EntityMessageTest {
                         new PublishedRecords(List.of(), 0),
                         FabricMemberIndex.PageQuery.FIRST,
                         FabricMemberIndex.EMPTY,
-                        new KeyOwnerIndex.Of(new TreeSet<>()),
+                        new KeyOwnerIndex.OwnerQuery(new TreeSet<>()),
                         new KeyOwnerIndex(new TreeMap<>()),
                         PolicyDigests.PageQuery.EMPTY_PAGE,
                         new PolicyDigests(1, 1, new TreeMap<>(Map.of("recovered", Bytes.EMPTY))));
@@ -160,7 +160,9 @@ class EntityMessageTest {
     @ParameterizedTest
     @MethodSource("receipts")
     void roundTripsReceipts(ReportAck receipt) {
-        var sent = new Outcome(3, List.of(Problem.error("a problem", "a fix")), List.of(), receipt);
+        var sent =
+                new CommandReply(
+                        3, List.of(Problem.error("a problem", "a fix")), List.of(), receipt);
         assertThat(KIT.serializationTestKit().verifySerialization(sent, true)).isEqualTo(sent);
     }
 }

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import com.sun.management.ThreadMXBean;
 import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.authority.InMemoryAuthority;
-import io.selvedge.actors.behavior.EntityMessage.Outcome;
+import io.selvedge.actors.behavior.EntityMessage.CommandReply;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.RemovalReason;
 import io.selvedge.actors.entity.CommandEnvelope;
@@ -376,7 +376,7 @@ class IntentReconcilerTest {
         }
 
         @Override
-        public CompletionStage<Outcome> send(CommandEnvelope envelope) {
+        public CompletionStage<CommandReply> send(CommandEnvelope envelope) {
             if (beforeNext != null) {
                 entities.send(beforeNext);
                 beforeNext = null;

@@ -14,8 +14,8 @@ import akka.persistence.jdbc.journal.dao.JournalTables.JournalAkkaSerializationR
 import akka.serialization.Serialization;
 import akka.stream.Materializer;
 import com.typesafe.config.ConfigFactory;
+import io.selvedge.actors.behavior.EntityMessage.CommandReply;
 import io.selvedge.actors.behavior.EntityMessage.CommandRequest;
-import io.selvedge.actors.behavior.EntityMessage.Outcome;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityCommand;
@@ -57,7 +57,7 @@ class JournalBatchingTest {
 
     private Journal journal;
     private ActorTestKit kit;
-    private TestProbe<Outcome> replies;
+    private TestProbe<CommandReply> replies;
 
     /** The production DAO, which counts its transactions and starts them when the gate opens. */
     public static final class GatedDao extends DefaultJournalDao {

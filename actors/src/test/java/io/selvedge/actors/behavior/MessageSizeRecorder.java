@@ -4,8 +4,8 @@ package io.selvedge.actors.behavior;
 
 import akka.actor.typed.ActorRef;
 import io.selvedge.actors.authority.EntityFactory;
+import io.selvedge.actors.behavior.EntityMessage.CommandReply;
 import io.selvedge.actors.behavior.EntityMessage.CommandRequest;
-import io.selvedge.actors.behavior.EntityMessage.Outcome;
 import io.selvedge.actors.behavior.EntityMessage.QueryReply;
 import io.selvedge.actors.behavior.EntityMessage.QueryRequest;
 import io.selvedge.actors.entity.CommandEnvelope;
@@ -65,7 +65,7 @@ final class MessageSizeRecorder implements EntityClient {
     }
 
     @Override
-    public CompletionStage<Outcome> send(CommandEnvelope envelope) {
+    public CompletionStage<CommandReply> send(CommandEnvelope envelope) {
         var pending = new ArrayDeque<>(List.of(envelope));
         int decided = 0;
         var problems = new ArrayList<Problem>();
@@ -75,7 +75,8 @@ final class MessageSizeRecorder implements EntityClient {
             decided += outcome.decided();
             problems.addAll(outcome.problems());
         }
-        return CompletableFuture.completedFuture(new Outcome(decided, problems, List.of(), null));
+        return CompletableFuture.completedFuture(
+                new CommandReply(decided, problems, List.of(), null));
     }
 
     @Override
@@ -87,11 +88,11 @@ final class MessageSizeRecorder implements EntityClient {
     }
 
     /** Handles a command in the same way as the actor of a sharded entity. */
-    private <C extends EntityCommand, E, S> Outcome handle(
+    private <C extends EntityCommand, E, S> CommandReply handle(
             EntityDefinition<C, E, S> definition, CommandEnvelope envelope) {
         recordSize(envelope.command().getClass(), new CommandRequest(envelope.command(), null));
         if (disconnectedKinds.contains(envelope.to().kind())) {
-            return new Outcome(0, List.of(), List.of(), null);
+            return new CommandReply(0, List.of(), List.of(), null);
         }
         var entity = definition.entity();
         S state = state(definition, envelope.to());
@@ -105,10 +106,10 @@ final class MessageSizeRecorder implements EntityClient {
         int decided = decision.events().size();
         var receipt = entity.receipt(state, command);
         recordSize(
-                Outcome.class,
-                new Outcome(
+                CommandReply.class,
+                new CommandReply(
                         decided, EntityBehavior.truncate(decision.problems()), List.of(), receipt));
-        return new Outcome(decided, decision.problems(), decision.outgoing(), receipt);
+        return new CommandReply(decided, decision.problems(), decision.outgoing(), receipt);
     }
 
     private <C extends EntityCommand, E, S> QueryResult answer(

@@ -37,7 +37,7 @@ import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.PathKind;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
@@ -47,7 +47,7 @@ import io.selvedge.model.TimestampedReport;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.ReportMessage.Batch;
-import io.selvedge.wire.ReportMessage.Hello;
+import io.selvedge.wire.ReportMessage.OpenEpoch;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Arrays;
@@ -165,11 +165,12 @@ class MessageSizeTest {
         var node = new Subject("beijing", uid(NODES)).toString();
         var at = Instant.EPOCH;
         entities.send(
-                new CommandEnvelope(node, new NodeCommand.OpenReportEpoch(new Hello(1, 0), at)));
+                new CommandEnvelope(
+                        node, new NodeCommand.OpenReportEpoch(new OpenEpoch(1, 0), at)));
         var cause = ReportCause.of("雨".repeat(240), Collections.nCopies(4, "雨".repeat(240)));
         var peer = new Subject("beijing", uid(NODES + 1));
         for (int number = 1; number <= 129; number++) {
-            var report = new Report.Tunnel(peer, Stage.MOVED, PathKind.DIRECT, cause);
+            var report = new Report.Tunnel(peer, TunnelStage.MOVED, PathKind.DIRECT, cause);
             var reported = new TimestampedReport(at, new HybridTimestamp(number, 0), report);
             var batch = new Batch(1, 1, number, List.of(reported));
             entities.send(new CommandEnvelope(node, new NodeCommand.AcceptReports(batch, at)));

@@ -10,7 +10,7 @@ import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.authority.InMemoryAuthority.JournaledEvent;
 import io.selvedge.actors.authority.RebuiltJournal;
-import io.selvedge.actors.behavior.EntityMessage.Outcome;
+import io.selvedge.actors.behavior.EntityMessage.CommandReply;
 import io.selvedge.actors.behavior.IntentReconciler.DesiredState;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
@@ -31,12 +31,12 @@ import io.selvedge.model.NodePods;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PodSelector;
-import io.selvedge.model.PolicyBucket;
-import io.selvedge.model.PolicyIndex;
 import io.selvedge.model.PolicyIntent;
+import io.selvedge.model.PolicySnapshotBucket;
+import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Role;
-import io.selvedge.replication.policy.PolicyPacker;
+import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecords;
@@ -116,15 +116,20 @@ class PolicyReconcilerTest {
             records.addAll(apply(intent(1, "a", CLOUD, "web" + i)));
         }
 
-        assertThat(SignedRecords.payloads(records, PolicyIndex.class)).hasSizeBetween(5, 10);
+        assertThat(SignedRecords.payloads(records, PolicySnapshotIndex.class))
+                .hasSizeBetween(5, 10);
         assertThat(SignedRecords.payloads(records, NodePods.class)).hasSize(100);
-        assertThat(SignedRecords.payloads(apply(intent(2, "a", CLOUD, "x")), PolicyIndex.class))
+        assertThat(
+                        SignedRecords.payloads(
+                                apply(intent(2, "a", CLOUD, "x")), PolicySnapshotIndex.class))
                 .hasSize(1);
         var last = desired(FABRIC, intent(2, "a", CLOUD, "last"));
         var deferred = reconciler.reconcilePolicies(last, false, now).retryAfter();
         assertThat(deferred).isBetween(Duration.ofMillis(1), Duration.ofSeconds(2));
         now = now.plus(deferred);
-        assertThat(SignedRecords.payloads(apply(last.intent().policies()), PolicyIndex.class))
+        assertThat(
+                        SignedRecords.payloads(
+                                apply(last.intent().policies()), PolicySnapshotIndex.class))
                 .hasSize(1);
     }
 
@@ -151,7 +156,7 @@ class PolicyReconcilerTest {
                     private int commands;
 
                     @Override
-                    public CompletionStage<Outcome> send(CommandEnvelope envelope) {
+                    public CompletionStage<CommandReply> send(CommandEnvelope envelope) {
                         if (envelope.command() instanceof PolicyCommand
                                 && interruptions.remove(Integer.valueOf(++commands))) {
                             try {
@@ -236,7 +241,7 @@ class PolicyReconcilerTest {
         apply(directory);
 
         assertThat(completeIndex().buckets())
-                .containsKey(PolicyBucket.bucketOf("shop/web"))
+                .containsKey(PolicySnapshotBucket.bucketOf("shop/web"))
                 .hasSize(2);
     }
 
@@ -247,7 +252,7 @@ class PolicyReconcilerTest {
         sender.reconcile(desired);
         sender.reconcilePolicies(desired, false, Set.of(unconfirmed), now);
         return Objects.requireNonNull(
-                PolicyPacker.unpackPolicies(
+                PolicyRecordPacker.unpackPolicies(
                         SignedRecords.payloads(sender.publishedPolicies(), Payload.class)));
     }
 
@@ -277,7 +282,7 @@ class PolicyReconcilerTest {
         apply(reconciler, FabricFixture.of(0, 3), PolicyIntent.DISABLED);
         assertThat(completeIndex().enabled()).isFalse();
         assertThat(reconciler.publishedPolicies()).hasSize(1);
-        assertThat(SignedRecords.payloads(SignedRecords.newest(signed), PolicyBucket.class))
+        assertThat(SignedRecords.payloads(SignedRecords.newest(signed), PolicySnapshotBucket.class))
                 .allMatch(bucket -> bucket.data().size() == 0);
         int before = authority.eventCount();
         reconciler.recoverRecords(signed);
@@ -396,13 +401,13 @@ class PolicyReconcilerTest {
     }
 
     /** Returns the newest index, after checking that the newest buckets match it. */
-    private PolicyIndex completeIndex() {
+    private PolicySnapshotIndex completeIndex() {
         var all = new ArrayList<>(signed);
         all.addAll(signedSince(0));
         var newest = SignedRecords.newest(all);
-        var index = SignedRecords.payloads(newest, PolicyIndex.class).getFirst();
-        var parts = new TreeMap<String, PolicyBucket>();
-        SignedRecords.payloads(newest, PolicyBucket.class)
+        var index = SignedRecords.payloads(newest, PolicySnapshotIndex.class).getFirst();
+        var parts = new TreeMap<String, PolicySnapshotBucket>();
+        SignedRecords.payloads(newest, PolicySnapshotBucket.class)
                 .forEach(bucket -> parts.put(bucket.name(), bucket));
         index.buckets()
                 .forEach((number, entry) -> {
@@ -413,7 +418,7 @@ class PolicyReconcilerTest {
                                         .data()
                                         .toArray());
                     }
-                    assertThat(PolicyIndex.Entry.of(entry.parts(), content.toByteArray()))
+                    assertThat(PolicySnapshotIndex.Entry.of(entry.parts(), content.toByteArray()))
                             .isEqualTo(entry);
                 });
         return index;

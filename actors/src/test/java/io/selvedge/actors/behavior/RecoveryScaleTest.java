@@ -8,7 +8,7 @@ import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.CheapSigner;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.authority.InMemoryAuthority;
-import io.selvedge.actors.authority.IntentRouter;
+import io.selvedge.actors.authority.IntentCommandRouter;
 import io.selvedge.actors.backup.BackupRow;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
@@ -169,7 +169,7 @@ class RecoveryScaleTest {
         for (int node = 0; node < NODES; node++) {
             keys.put("n" + node, keys(node));
         }
-        var router = new IntentRouter(intent(), keys);
+        var router = new IntentCommandRouter(intent(), keys);
         int before;
         do {
             before = authority.eventCount();

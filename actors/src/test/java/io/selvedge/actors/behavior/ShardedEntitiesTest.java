@@ -14,8 +14,8 @@ class ShardedEntitiesTest {
         assertThat(ShardedEntities.retention(EntityKind.SERVICE, true))
                 .isInstanceOf(Retention.UntilIdle.class);
         assertThat(ShardedEntities.retention(EntityKind.SERVICE, false))
-                .isInstanceOf(Retention.Remembered.class);
+                .isInstanceOf(Retention.Permanent.class);
         assertThat(ShardedEntities.retention(EntityKind.NODE, true))
-                .isInstanceOf(Retention.Remembered.class);
+                .isInstanceOf(Retention.Permanent.class);
     }
 }

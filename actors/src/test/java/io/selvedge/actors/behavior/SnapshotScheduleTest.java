@@ -45,7 +45,7 @@ class SnapshotScheduleTest {
             var report =
                     new Report.Tunnel(
                             new Subject("beijing", "uid-" + i),
-                            Report.Stage.PLANNED,
+                            Report.TunnelStage.PLANNED,
                             Report.PathKind.NONE,
                             ReportCause.of("planned"));
             var what = new TimestampedReport(Instant.EPOCH, HybridTimestamp.ZERO, report);

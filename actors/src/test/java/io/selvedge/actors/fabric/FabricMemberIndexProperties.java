@@ -9,7 +9,7 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.fabric.FabricState.Initialized;
 import io.selvedge.actors.fabric.FabricState.Member;
-import io.selvedge.actors.publication.PublicationState;
+import io.selvedge.actors.publication.PublishedRecordVersions;
 import io.selvedge.model.Cidr;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
@@ -21,7 +21,7 @@ class FabricMemberIndexProperties {
             new Initialized(
                     "beijing",
                     new AllocationTable(Cidr.parse("100.71.0.0/16")),
-                    PublicationState.EMPTY.inEpoch(1));
+                    PublishedRecordVersions.EMPTY.inEpoch(1));
 
     @Property(tries = 200)
     void assemblesCompleteDirectoryFromPagesOfAnySize(

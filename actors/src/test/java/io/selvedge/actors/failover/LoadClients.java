@@ -4,7 +4,7 @@ package io.selvedge.actors.failover;
 
 import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.behavior.EntityClient;
-import io.selvedge.actors.behavior.EntityMessage.Outcome;
+import io.selvedge.actors.behavior.EntityMessage.CommandReply;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.ReconcilerFixtures;
 import io.selvedge.actors.entity.CommandEnvelope;
@@ -155,7 +155,7 @@ final class LoadClients {
     /** Passes the reconciler's commands to the entities and reports each reply to the test. */
     private final class ReportingClient implements EntityClient {
         @Override
-        public CompletionStage<Outcome> send(CommandEnvelope envelope) {
+        public CompletionStage<CommandReply> send(CommandEnvelope envelope) {
             return entities.send(envelope)
                     .thenApply(outcome -> {
                         output.accept(

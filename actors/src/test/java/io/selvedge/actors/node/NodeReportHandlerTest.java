@@ -21,12 +21,12 @@ import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Gap;
 import io.selvedge.model.Report.PathKind;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage.Batch;
-import io.selvedge.wire.ReportMessage.Hello;
+import io.selvedge.wire.ReportMessage.OpenEpoch;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -54,16 +54,16 @@ class NodeReportHandlerTest {
 
     @BeforeEach
     void open() {
-        decide(new NodeCommand.OpenReportEpoch(new Hello(7, 0), RECEIVED));
+        decide(new NodeCommand.OpenReportEpoch(new OpenEpoch(7, 0), RECEIVED));
     }
 
     @Test
     void opensOneEpochPerHello() {
-        var hello = new NodeCommand.OpenReportEpoch(new Hello(7, 0), RECEIVED);
+        var hello = new NodeCommand.OpenReportEpoch(new OpenEpoch(7, 0), RECEIVED);
         assertThat(decide(hello).events()).isEmpty();
         assertThat(entity.receipt(state, hello)).isEqualTo(new ReportAck.EpochOpened(1, 0, true));
         submit(1, 1, STARTED);
-        var next = new NodeCommand.OpenReportEpoch(new Hello(8, 1), RECEIVED);
+        var next = new NodeCommand.OpenReportEpoch(new OpenEpoch(8, 1), RECEIVED);
         assertThat(decide(next).events()).containsExactly(new EpochOpened(2, 8, RECEIVED));
         assertThat(entity.receipt(state, next)).isEqualTo(new ReportAck.EpochOpened(2, 1, false));
     }
@@ -247,6 +247,7 @@ class NodeReportHandlerTest {
     }
 
     private static Report tunnel(Subject peer) {
-        return new Report.Tunnel(peer, Stage.REKEYED, PathKind.DIRECT, ReportCause.of("new keys"));
+        return new Report.Tunnel(
+                peer, TunnelStage.REKEYED, PathKind.DIRECT, ReportCause.of("new keys"));
     }
 }

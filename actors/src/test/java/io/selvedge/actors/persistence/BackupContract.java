@@ -16,7 +16,7 @@ import io.selvedge.actors.backup.BackupRow;
 import io.selvedge.actors.backup.BackupRowSource;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.serialization.EventRowCodec;
-import io.selvedge.actors.serialization.NewEpochAppender;
+import io.selvedge.actors.serialization.RestoreEpochAppender;
 import io.selvedge.model.Bytes;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -171,7 +171,7 @@ abstract class BackupContract {
         fill(from, scenario.backup());
         var to = to(directory.resolve("to"));
         var events = new EventRowCodec(system());
-        var restored = new NewEpochAppender(reader(export(from)), events, HEADER.takenAt());
+        var restored = new RestoreEpochAppender(reader(export(from)), events, HEADER.takenAt());
         JournalBackups.restore(to, modeCheck("c1"), restored);
         var read =
                 rows(export(to)).stream()
@@ -229,7 +229,7 @@ abstract class BackupContract {
         return Bytes.of(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    private static JournalModeCheck modeCheck(String node) {
+    private static CloudNodeCountCheck modeCheck(String node) {
         return TestJournals.singleNode(node);
     }
 

@@ -102,7 +102,7 @@ class JournalTest {
         Journal.open(settings, singleNode("c1")).close();
         assertRejected(
                 settings,
-                new JournalModeCheck("fabric-2", "c1", new TreeSet<>(Set.of("c1"))),
+                new CloudNodeCountCheck("fabric-2", "c1", new TreeSet<>(Set.of("c1"))),
                 "belongs to fabric 'fabric-1', not to 'fabric-2'");
     }
 
@@ -212,7 +212,7 @@ class JournalTest {
     }
 
     private static void assertRejected(
-            JournalSettings settings, JournalModeCheck modeCheck, String... expectedTexts) {
+            JournalSettings settings, CloudNodeCountCheck modeCheck, String... expectedTexts) {
         assertThatThrownBy(() -> Journal.open(settings, modeCheck).close())
                 .isInstanceOf(JournalException.class)
                 .message()

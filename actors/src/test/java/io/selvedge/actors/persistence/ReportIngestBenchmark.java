@@ -10,13 +10,13 @@ import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.PathKind;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage.Batch;
-import io.selvedge.wire.ReportMessage.Hello;
+import io.selvedge.wire.ReportMessage.OpenEpoch;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,7 +74,7 @@ final class ReportIngestBenchmark {
                     send(
                             entities,
                             node,
-                            new NodeCommand.OpenReportEpoch(new Hello(1, 0), Instant.now()));
+                            new NodeCommand.OpenReportEpoch(new OpenEpoch(1, 0), Instant.now()));
             for (int b = 0; b < BATCHES; b++) {
                 var batch = batch(node, 1 + b * BATCH_SIZE, tunnelEvery);
                 last =
@@ -123,7 +123,8 @@ final class ReportIngestBenchmark {
                             Instant.now(),
                             new HybridTimestamp(first + i, 0),
                             i % tunnelEvery == 1
-                                    ? new Report.Tunnel(peer, Stage.RELAYED, PathKind.RELAY, cause)
+                                    ? new Report.Tunnel(
+                                            peer, TunnelStage.RELAYED, PathKind.RELAY, cause)
                                     : new Report.PlanChanged(3, 1, cause)));
         }
         return new Batch(1, 1, first, reports);

@@ -10,7 +10,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Creates journal settings and {@link JournalModeCheck} values for tests. */
+/** Creates journal settings and {@link CloudNodeCountCheck} values for tests. */
 public final class TestJournals {
     private TestJournals() {}
 
@@ -24,11 +24,11 @@ public final class TestJournals {
         return JournalSettings.parse(database.url(), password.toString(), directory);
     }
 
-    public static JournalModeCheck singleNode(String node) {
+    public static CloudNodeCountCheck singleNode(String node) {
         return of(node, Set.of(node));
     }
 
-    public static JournalModeCheck of(String node, Set<String> cloudNodes) {
-        return new JournalModeCheck("fabric-1", node, new TreeSet<>(cloudNodes));
+    public static CloudNodeCountCheck of(String node, Set<String> cloudNodes) {
+        return new CloudNodeCountCheck("fabric-1", node, new TreeSet<>(cloudNodes));
     }
 }

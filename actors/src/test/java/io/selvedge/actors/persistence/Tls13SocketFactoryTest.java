@@ -70,7 +70,8 @@ class Tls13SocketFactoryTest {
             var keys = IkeKeys.generate(random);
             var ca = CertificateAuthority.create("test", Instant.now(), random);
             var holder =
-                    new CertificateAuthority.Holder("test", "db", IpAddress.parse("127.0.0.1"));
+                    new CertificateAuthority.CertificateSubject(
+                            "test", "db", IpAddress.parse("127.0.0.1"));
             var certificate = ca.issue(holder, keys.ikeKey(), Instant.now(), random);
             var identity = new TlsIdentity(keys.privateKey(), certificate, ca.certificate());
             var store = KeyStore.getInstance("PKCS12");

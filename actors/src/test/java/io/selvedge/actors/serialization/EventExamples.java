@@ -19,7 +19,7 @@ import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.policy.PolicyEntityEvent;
 import io.selvedge.actors.policy.PolicyEntityState;
 import io.selvedge.actors.policy.UnsignedRecord;
-import io.selvedge.actors.publication.PublicationState;
+import io.selvedge.actors.publication.PublishedRecordVersions;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
@@ -35,12 +35,12 @@ import io.selvedge.model.Intent.PodPool;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
-import io.selvedge.model.PolicyBucket;
-import io.selvedge.model.PolicyIndex;
+import io.selvedge.model.PolicySnapshotBucket;
+import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.PathKind;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
@@ -94,7 +94,7 @@ public final class EventExamples {
 
     /** Returns the events of policy entities, which are not all audited, unlike {@link #events}. */
     static List<PolicyEntityEvent> policyEvents() {
-        var bucket = new PolicyBucket(7, 0, Bytes.ofHex("0a0b"));
+        var bucket = new PolicySnapshotBucket(7, 0, Bytes.ofHex("0a0b"));
         var subject = bucket.subject("beijing");
         var unsigned = UnsignedRecord.of(bucket.scope(), subject, bucket);
         var record = record(subject, bucket.scope(), bucket);
@@ -111,16 +111,18 @@ public final class EventExamples {
 
     /** Returns a snapshot of a policy entity with a published and a staged record. */
     static PolicyEntityState policyState() {
-        var entry = new PolicyIndex.Entry(1, Bytes.ofLongs(1, 2));
+        var entry = new PolicySnapshotIndex.Entry(1, Bytes.ofLongs(1, 2));
         var index =
-                new PolicyIndex(true, true, AT.getEpochSecond(), new TreeMap<>(Map.of(7, entry)));
-        var record = record(PolicyIndex.subject("beijing"), PolicyIndex.SCOPE, index);
-        var bucket = new PolicyBucket(7, 0, Bytes.ofHex("0a0b"));
+                new PolicySnapshotIndex(
+                        true, true, AT.getEpochSecond(), new TreeMap<>(Map.of(7, entry)));
+        var record =
+                record(PolicySnapshotIndex.subject("beijing"), PolicySnapshotIndex.SCOPE, index);
+        var bucket = new PolicySnapshotBucket(7, 0, Bytes.ofHex("0a0b"));
         var staged = UnsignedRecord.of(bucket.scope(), bucket.subject("beijing"), bucket);
         return new PolicyEntityState(
                 3,
-                PublicationState.EMPTY.inEpoch(1).with(record),
-                TreePMap.singleton(PublicationState.key(record), Bytes.ofHex("0c0d")),
+                PublishedRecordVersions.EMPTY.inEpoch(1).with(record),
+                TreePMap.singleton(PublishedRecordVersions.key(record), Bytes.ofHex("0c0d")),
                 TreePMap.singleton(staged.digest().hex(), staged));
     }
 
@@ -193,7 +195,7 @@ public final class EventExamples {
                         EDGE1,
                         new Scope.OfNode(EDGE1),
                         new Payload.Revocation(KEYS.recordKey(), "node edge1 was removed"));
-        var relayed = new Report.Tunnel(EDGE2, Stage.RELAYED, PathKind.RELAY, CAUSE);
+        var relayed = new Report.Tunnel(EDGE2, TunnelStage.RELAYED, PathKind.RELAY, CAUSE);
         return List.of(
                 new NodeEvent.Declared(INTENT_VERSION, spec),
                 new NodeEvent.Removed(INTENT_VERSION, null),
@@ -222,7 +224,7 @@ public final class EventExamples {
                         List.of(IpAddress.parse("10.96.7.7")),
                         new TreeSet<>(List.of(new ServiceSpec.Port("http", "TCP", 80, 8080, 0))),
                         600,
-                        ServiceSpec.Distribution.NEAREST,
+                        ServiceSpec.TrafficDistribution.NEAREST,
                         new TreeSet<>(
                                 List.of(
                                         new ServiceSpec.Pod(
@@ -245,7 +247,8 @@ public final class EventExamples {
     private static List<Object> tunnel() {
         var origin = new ReportOrigin(EDGE1, new ReportId(2, 42), AT, HLC, RECEIVED);
         return List.of(
-                new TunnelEvent.StageChanged(Stage.ESTABLISHED, PathKind.DIRECT, CAUSE, origin),
+                new TunnelEvent.StageChanged(
+                        TunnelStage.ESTABLISHED, PathKind.DIRECT, CAUSE, origin),
                 new TunnelEvent.HealthChanged(DOWN, origin));
     }
 
@@ -254,7 +257,7 @@ public final class EventExamples {
         return List.of(
                 new Report.Started(CAUSE),
                 new Report.PlanChanged(3, 1, CAUSE),
-                new Report.Tunnel(EDGE2, Stage.MOVED, PathKind.LAN, CAUSE),
+                new Report.Tunnel(EDGE2, TunnelStage.MOVED, PathKind.LAN, CAUSE),
                 new Report.RecordRejected("10.99.2.2", 7, CAUSE),
                 new Report.DriftRepaired("nft", 2, CAUSE),
                 new Report.Fault("underlay", false, CAUSE),

@@ -26,7 +26,7 @@ import io.selvedge.actors.tunnel.TunnelState;
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
@@ -173,7 +173,7 @@ class GoldenEventsTest {
 
     @Test
     void roundTripsAdmissionWithAndWithoutTranslation() throws IOException {
-        var plain = (ClusterAdmission) SampleJournals.clusterSetPayloads().getFirst();
+        var plain = (ClusterSetAdmission) SampleJournals.clusterSetPayloads().getFirst();
         var own = new TreeMap<>(Map.of(Cidr.parse("10.42.0.0/16"), plain.podCidrs().getFirst()));
         var translated =
                 plain.withAddresses(
@@ -182,7 +182,9 @@ class GoldenEventsTest {
                         new AddressTranslation(own, new TreeMap<>()));
 
         for (var admission : List.of(plain, translated)) {
-            assertThat(JSON.readValue(JSON.writeValueAsString(admission), ClusterAdmission.class))
+            assertThat(
+                            JSON.readValue(
+                                    JSON.writeValueAsString(admission), ClusterSetAdmission.class))
                     .isEqualTo(admission);
         }
     }

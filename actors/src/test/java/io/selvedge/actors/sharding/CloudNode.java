@@ -14,11 +14,11 @@ import akka.remote.testkit.Unthrottled$;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.persistence.Journal;
+import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.membership.AkkaClusterManager;
-import io.selvedge.membership.ClusterComponent;
-import io.selvedge.membership.ClusterMember;
-import io.selvedge.membership.ClusterSettings;
-import io.selvedge.membership.ClusterTimings;
+import io.selvedge.membership.AkkaClusterMember;
+import io.selvedge.membership.AkkaClusterSettings;
+import io.selvedge.membership.AkkaClusterTimings;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
 import java.util.List;
@@ -45,16 +45,16 @@ public final class CloudNode {
         this.journal = journal;
         this.sharding = sharding;
         var settings =
-                new ClusterSettings(
+                new AkkaClusterSettings(
                         location.address(),
                         location.port(),
-                        ClusterSettings.CLOUD,
+                        AkkaClusterSettings.CLOUD,
                         new TreeSet<>(List.of(Role.CLOUD)),
                         location.stores());
         this.clusterManager =
                 AkkaClusterManager.start(
                         settings,
-                        ClusterTimings.defaults(),
+                        AkkaClusterTimings.defaults(),
                         () -> true,
                         new PartitionableSharding());
         clusterManager.update(location.all());
@@ -72,7 +72,7 @@ public final class CloudNode {
     public SortedSet<String> up() {
         return clusterManager.members().stream()
                 .filter(member -> member.status().equals("Up") && member.reachable())
-                .map(ClusterMember::address)
+                .map(AkkaClusterMember::address)
                 .map(address -> address.substring(0, address.lastIndexOf(':')))
                 .collect(Collectors.toCollection(TreeSet::new));
     }
@@ -106,7 +106,7 @@ public final class CloudNode {
      * Wraps the production sharding component and enables Artery's test mode, which allows traffic
      * to be blocked.
      */
-    private final class PartitionableSharding implements ClusterComponent {
+    private final class PartitionableSharding implements AkkaClusterComponent {
         @Override
         public Config settings() {
             return ConfigFactory.parseString("akka.remote.artery.advanced.test-mode = on")

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.sharding;
 
-import io.selvedge.actors.persistence.JournalModeCheck;
+import io.selvedge.actors.persistence.CloudNodeCountCheck;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
 import io.selvedge.pki.CertificateAuthority;
@@ -54,16 +54,17 @@ public record CloudNodeLocation(
     }
 
     /** Returns the mode check with which this node shares a journal with the other nodes. */
-    public JournalModeCheck modeCheck() {
+    public CloudNodeCountCheck modeCheck() {
         var names = all.stream().map(IpAddress::toString).toList();
-        return new JournalModeCheck("fabric-1", address.toString(), new TreeSet<>(names));
+        return new CloudNodeCountCheck("fabric-1", address.toString(), new TreeSet<>(names));
     }
 
     private static TlsStores stores(
             CertificateAuthority authority, IpAddress address, Path directory, SecureRandom random)
             throws IOException {
         var keys = IkeKeys.generate(random);
-        var holder = new CertificateAuthority.Holder("test", address.toString(), address);
+        var holder =
+                new CertificateAuthority.CertificateSubject("test", address.toString(), address);
         var certificate = authority.issue(holder, keys.ikeKey(), TODAY, random);
         var identity = new TlsIdentity(keys.privateKey(), certificate, authority.certificate());
         var nodeDirectory = Files.createDirectory(directory.resolve(address.toString()));

@@ -23,7 +23,7 @@ public final class Counter
     public static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, "Counter");
     static final int SNAPSHOT_EVERY = 5;
 
-    public sealed interface Command extends HmacMessage {}
+    public sealed interface Command extends HmacAuthenticatedMessage {}
 
     /** Increments the counter, unless {@code cause} equals the cause of the previous increment. */
     public record Count(String cause, ActorRef<State> replyTo) implements Command {}
@@ -32,7 +32,8 @@ public final class Counter
 
     public record Counted(String cause) implements JournalSerializable {}
 
-    public record State(long count, String lastCause) implements JournalSerializable, HmacMessage {}
+    public record State(long count, String lastCause)
+            implements JournalSerializable, HmacAuthenticatedMessage {}
 
     private final PersistenceId id;
 
@@ -50,7 +51,7 @@ public final class Counter
     }
 
     static EntityShardingConfig<Command> remembered() {
-        return kind(new EntityShardingConfig.Retention.Remembered());
+        return kind(new EntityShardingConfig.Retention.Permanent());
     }
 
     static EntityShardingConfig<Command> kind(EntityShardingConfig.Retention retention) {

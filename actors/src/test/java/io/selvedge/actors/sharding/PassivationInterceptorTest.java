@@ -93,7 +93,7 @@ class PassivationInterceptorTest {
 
     @Test
     void startsRememberedEntityAfterRestartWithoutRequest() {
-        var kind = kind(new EntityShardingConfig.Retention.Remembered(), Counter::create);
+        var kind = kind(new EntityShardingConfig.Retention.Permanent(), Counter::create);
         count(start(kind), kind, "1");
         system.terminate();
         system.getWhenTerminated().toCompletableFuture().join();

@@ -12,7 +12,7 @@ import io.selvedge.actors.entity.ReportId;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report.PathKind;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import java.time.Instant;
@@ -33,31 +33,33 @@ class TunnelEntityTest {
 
     @Test
     void healthKeepsTheReportedStage() {
-        submit(ONE, Stage.ESTABLISHED);
+        submit(ONE, TunnelStage.ESTABLISHED);
         var down =
                 new TunnelEvent.HealthChanged(
                         new HealthChange(HealthChange.Level.DOWN, 3_000, "no reply"),
-                        report(ONE, Stage.LOST).origin());
+                        report(ONE, TunnelStage.LOST).origin());
         var command = new TunnelCommand.DeliverReports(OTHER, List.of(down, down));
         assertThat(entity.decide(state, command).events()).containsExactly(down);
         assertThat(entity.evolve(state, down).ends().values())
-                .containsExactly(new TunnelState.ReportedStage(Stage.ESTABLISHED, down.origin()));
+                .containsExactly(
+                        new TunnelState.ReportedStage(TunnelStage.ESTABLISHED, down.origin()));
     }
 
     @Test
     void ignoresRemovalOfUnreportedTunnel() {
-        assertThat(submit(ONE, Stage.REMOVED)).isEmpty();
-        assertThat(submit(ONE, Stage.PLANNED, Stage.REMOVED, Stage.REMOVED))
+        assertThat(submit(ONE, TunnelStage.REMOVED)).isEmpty();
+        assertThat(submit(ONE, TunnelStage.PLANNED, TunnelStage.REMOVED, TunnelStage.REMOVED))
                 .extracting(StageChanged::stage)
-                .containsExactly(Stage.PLANNED, Stage.REMOVED);
-        assertThat(submit(OTHER, Stage.REMOVED))
+                .containsExactly(TunnelStage.PLANNED, TunnelStage.REMOVED);
+        assertThat(submit(OTHER, TunnelStage.REMOVED))
                 .as("the other end never reported the tunnel")
                 .isEmpty();
     }
 
     @Test
     void acknowledgesIgnoredReport() {
-        var command = new TunnelCommand.DeliverReports(OTHER, List.of(report(ONE, Stage.REMOVED)));
+        var command =
+                new TunnelCommand.DeliverReports(OTHER, List.of(report(ONE, TunnelStage.REMOVED)));
         assertThat(entity.decide(state, command).outgoing()).hasSize(1);
     }
 
@@ -65,26 +67,26 @@ class TunnelEntityTest {
     void journalsLossWhenEstablishedTunnelIsFoundDown() {
         cause = ReportCause.of("no healthy path").asPreexisting();
 
-        assertThat(submit(ONE, Stage.PLANNED, Stage.PLANNED))
+        assertThat(submit(ONE, TunnelStage.PLANNED, TunnelStage.PLANNED))
                 .extracting(StageChanged::stage)
-                .containsOnly(Stage.PLANNED);
-        submit(ONE, Stage.ESTABLISHED);
-        assertThat(submit(ONE, Stage.PLANNED, Stage.PLANNED))
+                .containsOnly(TunnelStage.PLANNED);
+        submit(ONE, TunnelStage.ESTABLISHED);
+        assertThat(submit(ONE, TunnelStage.PLANNED, TunnelStage.PLANNED))
                 .hasSize(2)
                 .extracting(StageChanged::stage)
-                .containsOnly(Stage.LOST);
+                .containsOnly(TunnelStage.LOST);
     }
 
     @Test
     void usesReceiveTimeWhenReportPredatesPreviousReport() {
-        assertThat(submit(ONE, Stage.ESTABLISHED).getFirst().origin().hlc()).isEqualTo(clock);
+        assertThat(submit(ONE, TunnelStage.ESTABLISHED).getFirst().origin().hlc()).isEqualTo(clock);
         clock = HybridTimestamp.ZERO;
 
-        assertThat(submit(ONE, Stage.REMOVED).getFirst().origin().hlc())
+        assertThat(submit(ONE, TunnelStage.REMOVED).getFirst().origin().hlc())
                 .isEqualTo(new HybridTimestamp(900, 0));
     }
 
-    private List<StageChanged> submit(Subject reporter, Stage... stages) {
+    private List<StageChanged> submit(Subject reporter, TunnelStage... stages) {
         var tunnelReports = Stream.of(stages).map(stage -> report(reporter, stage)).toList();
         var peer = reporter.equals(ONE) ? OTHER : ONE;
         var events =
@@ -94,7 +96,7 @@ class TunnelEntityTest {
         return events.stream().map(StageChanged.class::cast).toList();
     }
 
-    private TunnelEvent report(Subject reporter, Stage stage) {
+    private TunnelEvent report(Subject reporter, TunnelStage stage) {
         var origin =
                 new ReportOrigin(
                         reporter,

@@ -13,9 +13,9 @@ import io.selvedge.model.Subject;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerReachability;
 import io.selvedge.plan.HostNetwork;
-import io.selvedge.plan.IkeWorkerBypassRewriter;
+import io.selvedge.plan.IkeWorkerFallbackPlanRewriter;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.RemotePrefixPlanRewriter;
+import io.selvedge.plan.RemoteClusterRouteRewriter;
 import io.selvedge.plan.TcpFallbackPlanRewriter;
 import io.selvedge.plan.UplinkChoice;
 import io.selvedge.plan.service.FlapDamping;
@@ -57,7 +57,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeCore {
     /**
-     * The interval between {@link NodeInput.PublishDue} events. It is long because a write that
+     * The interval between {@link NodeInput.RepublishDue} events. It is long because a write that
      * failed on a full disk is likely to fail again, and each failed attempt restarts gossip.
      */
     public static final Duration REPUBLISH_INTERVAL = Duration.ofMinutes(1);
@@ -139,7 +139,7 @@ public final class NodeCore {
                 probed = peers;
                 updateServices();
             }
-            case NodeInput.RelaysVerified(var paths) -> {
+            case NodeInput.RelayedPathsVerified(var paths) -> {
                 reporter.verifiedRelays(paths);
                 reportPaths();
             }
@@ -161,7 +161,7 @@ public final class NodeCore {
                 udpBlocked = connectors;
                 replan();
             }
-            case NodeInput.WorkersUnreachable(var connectors) -> {
+            case NodeInput.IkeWorkersUnreachable(var connectors) -> {
                 bypassedWorkers = connectors;
                 replan();
             }
@@ -183,7 +183,7 @@ public final class NodeCore {
             case NodeInput.ResyncDue _ -> scheduler.resync();
             case NodeInput.PathMtuMeasured(var peer, var mtu) ->
                     effects.add(new NodeEffect.SetPathMtu(peer, mtu));
-            case NodeInput.ForwardingProbed(var connector, var answered) ->
+            case NodeInput.ConnectorForwardingProbed(var connector, var answered) ->
                     effects.add(new NodeEffect.RecordForwardingProbe(connector, answered));
             case NodeInput.PathsObserved seen -> onPathsObserved(seen);
             case NodeInput.FellBackToRelay(var peer) ->
@@ -192,12 +192,12 @@ public final class NodeCore {
                     effects.add(new NodeEffect.RecheckPath(peer));
             case NodeInput.RecordsPublished(var records) -> {
                 records.forEach(record -> published.put(record.slot(), record));
-                effects.add(new NodeEffect.Publish(records));
+                effects.add(new NodeEffect.PublishAuthorityRecords(records));
             }
             case NodeInput.ReportsDelivered(var lossless) -> report(reporter.delivered(lossless));
             case NodeInput.HealthChanged(var peer, var change) ->
                     report(reporter.onHealthChanged(peer, change));
-            case NodeInput.PublishDue _ -> republish();
+            case NodeInput.RepublishDue _ -> republish();
             case NodeInput.ComponentStarted _ -> resendState();
         }
         var result = List.copyOf(effects);
@@ -262,10 +262,10 @@ public final class NodeCore {
 
     private void plan(View newView) {
         try {
-            var byUdp = IkeWorkerBypassRewriter.of(planner.apply(newView), bypassedWorkers);
+            var byUdp = IkeWorkerFallbackPlanRewriter.of(planner.apply(newView), bypassedWorkers);
             var withTransport =
                     TcpFallbackPlanRewriter.of(uplinkChoice.applyTo(byUdp, underlay), udpBlocked);
-            var ranked = RemotePrefixPlanRewriter.of(withTransport, newView, reachablePeers);
+            var ranked = RemoteClusterRouteRewriter.of(withTransport, newView, reachablePeers);
             var plan =
                     underlay.withEdgeRoutes(
                             underlay.withOverlapExceptions(ranked, newView), unresponsive);
@@ -313,7 +313,7 @@ public final class NodeCore {
 
     private void join() {
         if (boundAddress != null && view != null) {
-            effects.add(new NodeEffect.JoinCluster(view));
+            effects.add(new NodeEffect.JoinAkkaCluster(view));
         }
     }
 
@@ -388,7 +388,7 @@ public final class NodeCore {
 
     private void republish() {
         if (!published.isEmpty()) {
-            effects.add(new NodeEffect.Publish(published.values()));
+            effects.add(new NodeEffect.PublishAuthorityRecords(published.values()));
         }
     }
 }

@@ -134,7 +134,10 @@ public sealed interface NodeEffect {
     /** Sets the path MTU for a peer, in bytes. An MTU of 0 removes the limit. */
     record SetPathMtu(IpAddress peer, int mtu) implements NodeEffect {}
 
-    /** Forwards the result in a {@link NodeInput.ForwardingProbed} event to the path controller. */
+    /**
+     * Forwards the result in a {@link NodeInput.ConnectorForwardingProbed} event to the path
+     * controller.
+     */
     record RecordForwardingProbe(IpAddress connector, boolean answered) implements NodeEffect {}
 
     /**
@@ -161,8 +164,8 @@ public sealed interface NodeEffect {
     }
 
     /** Distributes through gossip the records that the authority on this node has published. */
-    record Publish(Collection<SignedRecord> records) implements NodeEffect {
-        public Publish {
+    record PublishAuthorityRecords(Collection<SignedRecord> records) implements NodeEffect {
+        public PublishAuthorityRecords {
             records = List.copyOf(records);
         }
     }
@@ -184,5 +187,5 @@ public sealed interface NodeEffect {
      * Gives the Akka cluster manager the current view, which determines the nodes that may be
      * members. Emitted only after the host has its fabric address.
      */
-    record JoinCluster(View view) implements NodeEffect {}
+    record JoinAkkaCluster(View view) implements NodeEffect {}
 }

@@ -56,8 +56,8 @@ public sealed interface NodeInput {
      *
      * @param paths the {@link PeerPath#sinceMillis} of each verified path, by peer
      */
-    record RelaysVerified(Map<Subject, Long> paths) implements NodeInput {
-        public RelaysVerified {
+    record RelayedPathsVerified(Map<Subject, Long> paths) implements NodeInput {
+        public RelayedPathsVerified {
             paths = Map.copyOf(paths);
         }
     }
@@ -119,12 +119,12 @@ public sealed interface NodeInput {
      * A probe that tests whether a connector forwards traffic has completed. Used in fabrics with
      * several connectors; the connector is identified by its fabric address.
      */
-    record ForwardingProbed(IpAddress connector, boolean answered) implements NodeInput {}
+    record ConnectorForwardingProbed(IpAddress connector, boolean answered) implements NodeInput {}
 
     /**
      * Reports a change in which connector addresses have stopped answering probes. Applies to nodes
      * that reach the connectors through another CNI plugin (see {@link
-     * io.selvedge.plan.CloudPlan#connectorAddresses}).
+     * io.selvedge.plan.CloudAccessPlan#connectorAddresses}).
      */
     record ConnectorUnresponsive(Set<IpAddress> addresses) implements NodeInput {
         public ConnectorUnresponsive {
@@ -143,8 +143,8 @@ public sealed interface NodeInput {
      * Reports a change in which connectors have an unreachable IKE worker. On these connectors the
      * main IKE daemon responds, but the worker daemon assigned to this node does not.
      */
-    record WorkersUnreachable(Set<Subject> connectors) implements NodeInput {
-        public WorkersUnreachable {
+    record IkeWorkersUnreachable(Set<Subject> connectors) implements NodeInput {
+        public IkeWorkersUnreachable {
             connectors = Set.copyOf(connectors);
         }
     }
@@ -190,7 +190,7 @@ public sealed interface NodeInput {
     record HealthChanged(@Nullable Subject peer, HealthChange change) implements NodeInput {}
 
     /** The interval {@link NodeCore#REPUBLISH_INTERVAL} has elapsed. */
-    record PublishDue() implements NodeInput {}
+    record RepublishDue() implements NodeInput {}
 
     /** A component of the node has started or restarted, and needs the current state. */
     record ComponentStarted() implements NodeInput {}

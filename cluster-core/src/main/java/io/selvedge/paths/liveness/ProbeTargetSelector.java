@@ -5,8 +5,8 @@ package io.selvedge.paths.liveness;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
-import io.selvedge.paths.PeerSas;
-import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.paths.PeerIkeSas;
+import io.selvedge.plan.PeerPlan.IkeDaemon;
 import io.selvedge.plan.Plan;
 import java.util.HashMap;
 import java.util.Map;
@@ -27,7 +27,7 @@ public final class ProbeTargetSelector {
     /** The minimum time between two suspicions, which one-way traffic causes constantly. */
     static final long COOLDOWN_MILLIS = 30_000;
 
-    private final ProbeLog probes;
+    private final ProbeReplyLog probes;
     private final Map<IpAddress, Counters> counters = new HashMap<>();
     private final Map<IpAddress, Long> suspectedAt = new HashMap<>();
     private final SortedSet<IpAddress> unanswered = new TreeSet<>();
@@ -37,7 +37,7 @@ public final class ProbeTargetSelector {
      */
     private record Counters(long in, long out) {}
 
-    public ProbeTargetSelector(ProbeLog probes) {
+    public ProbeTargetSelector(ProbeReplyLog probes) {
         this.probes = probes;
     }
 
@@ -47,8 +47,8 @@ public final class ProbeTargetSelector {
         unanswered.clear();
         suspectedAt.values().removeIf(at -> now - at >= COOLDOWN_MILLIS);
         for (var peer : plan.peers().values()) {
-            var tunnels = PeerSas.with(peer, observed);
-            if (peer.daemon() == Daemon.DIRECT && tunnels.isEstablished()) {
+            var tunnels = PeerIkeSas.with(peer, observed);
+            if (peer.daemon() == IkeDaemon.DIRECT && tunnels.isEstablished()) {
                 established.add(peer.address());
                 checkTraffic(peer.address(), tunnels, now);
             }
@@ -62,9 +62,9 @@ public final class ProbeTargetSelector {
         return unanswered;
     }
 
-    private void checkTraffic(IpAddress peer, PeerSas tunnels, long now) {
-        long in = tunnels.packets(IkeSa.Child::packetsIn);
-        long out = tunnels.packets(IkeSa.Child::packetsOut);
+    private void checkTraffic(IpAddress peer, PeerIkeSas tunnels, long now) {
+        long in = tunnels.packets(IkeSa.ChildSa::packetsIn);
+        long out = tunnels.packets(IkeSa.ChildSa::packetsOut);
         var last = counters.get(peer);
         if (last == null || last.in() != in || out < last.out()) {
             counters.put(peer, new Counters(in, out));

@@ -5,11 +5,11 @@ package io.selvedge.paths.liveness;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.IkeSas;
+import io.selvedge.paths.IkeSaQueries;
 import io.selvedge.paths.ObservedPaths;
-import io.selvedge.paths.PeerSas;
+import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.PeerPlan.IkeDaemon;
 import io.selvedge.plan.Plan;
 import java.time.Duration;
 import java.util.HashMap;
@@ -61,8 +61,8 @@ public final class StaleSaDetector {
     /** The time after which an unresponsive SA is stale if the peer's NAT drops IKE probes. */
     static final long BEHIND_NAT_MILLIS = 20_000;
 
-    private final ProbeLog probes;
-    private final Map<SaKey, Snapshot> snapshots = new HashMap<>();
+    private final ProbeReplyLog probes;
+    private final Map<SaKey, CounterSnapshot> snapshots = new HashMap<>();
 
     /** The time at which each SA was first seen to have sent an unanswered packet. */
     private final Map<SaKey, Long> waitingSince = new HashMap<>();
@@ -77,7 +77,7 @@ public final class StaleSaDetector {
     private final Set<SaKey> stale = new HashSet<>();
 
     /** Identifies a local IKE SA across both IKE daemons. */
-    public record SaKey(Daemon daemon, long id) {}
+    public record SaKey(IkeDaemon daemon, long id) {}
 
     /**
      * The packet counters of a tunnel at the time when the last inbound packet was seen.
@@ -86,12 +86,12 @@ public final class StaleSaDetector {
      *     seen
      * @param outAtFirstReply the outbound packet count at that first reply
      */
-    private record Snapshot(
+    private record CounterSnapshot(
             long in, long out, long since, long firstReplyCount, long outAtFirstReply) {
         private static final long NEVER = -1;
     }
 
-    public StaleSaDetector(ProbeLog probes) {
+    public StaleSaDetector(ProbeReplyLog probes) {
         this.probes = probes;
     }
 
@@ -110,8 +110,8 @@ public final class StaleSaDetector {
         for (var peer : plan.peers().values()) {
             var connection = peer.connection();
             if (connection != null && connection.initiator()) {
-                for (var sa : IkeSas.of(connection.name(), observed.with(peer))) {
-                    if (IkeSas.isUsable(sa) || IkeSas.isConnecting(sa)) {
+                for (var sa : IkeSaQueries.of(connection.name(), observed.with(peer))) {
+                    if (IkeSaQueries.isUsable(sa) || IkeSaQueries.isConnecting(sa)) {
                         var key = new SaKey(peer.daemon(), sa.id());
                         seen.add(key);
                         check(peer, key, sa, now);
@@ -127,20 +127,21 @@ public final class StaleSaDetector {
                         plan.peers().values().stream()
                                 .noneMatch(peer ->
                                         peer.address().equals(address)
-                                                && !PeerSas.with(peer, observed).isEstablished()));
+                                                && !PeerIkeSas.with(peer, observed)
+                                                        .isEstablished()));
         answers.keySet().retainAll(ikeProbeTargets);
     }
 
     private void check(PeerPlan peer, SaKey key, IkeSa sa, long now) {
-        long in = IkeSas.packetsIn(sa);
+        long in = IkeSaQueries.packetsIn(sa);
         long out = sa.packetsOut();
         var snapshot = snapshots.get(key);
         if (snapshot == null || snapshot.in() != in || out < snapshot.out()) {
-            snapshots.put(key, new Snapshot(in, out, now, Snapshot.NEVER, 0));
+            snapshots.put(key, new CounterSnapshot(in, out, now, CounterSnapshot.NEVER, 0));
             waitingSince.remove(key);
             return;
         }
-        boolean connecting = IkeSas.isConnecting(sa);
+        boolean connecting = IkeSaQueries.isConnecting(sa);
         var path = probes.quality(peer.address());
         long waited = out == snapshot.out() ? 0 : now - waitingSince.computeIfAbsent(key, _ -> now);
         if (!connecting && out - snapshot.out() < UNANSWERED_THRESHOLD - 1 + path.attempts()) {
@@ -163,10 +164,11 @@ public final class StaleSaDetector {
         }
         ikeProbeTargets.add(endpoint);
         long replies = answers.getOrDefault(endpoint, 0L);
-        if (snapshot.firstReplyCount() == Snapshot.NEVER) {
+        if (snapshot.firstReplyCount() == CounterSnapshot.NEVER) {
             if (replies > 0) {
                 snapshots.put(
-                        key, new Snapshot(in, snapshot.out(), snapshot.since(), replies, out));
+                        key,
+                        new CounterSnapshot(in, snapshot.out(), snapshot.since(), replies, out));
             }
             return;
         }
@@ -198,8 +200,8 @@ public final class StaleSaDetector {
 
     private static boolean awaitsItsRoute(PeerPlan peer, IkeSa sa) {
         return peer.alternates().assigned() != null
-                && IkeSas.isUsable(sa)
-                && IkeSas.packetsIn(sa) == 0
+                && IkeSaQueries.isUsable(sa)
+                && IkeSaQueries.packetsIn(sa) == 0
                 && sa.age().compareTo(WORKER_ROUTE_DELAY) < 0;
     }
 
@@ -217,7 +219,7 @@ public final class StaleSaDetector {
     }
 
     /** Returns whether the peer appears to have lost the IKE SA. */
-    public boolean isStale(Daemon daemon, IkeSa sa) {
+    public boolean isStale(IkeDaemon daemon, IkeSa sa) {
         return stale.contains(new SaKey(daemon, sa.id()));
     }
 }

@@ -3,11 +3,11 @@
 package io.selvedge.paths.nat;
 
 import io.selvedge.paths.IkeEndpoint;
-import io.selvedge.paths.IkeSas;
+import io.selvedge.paths.IkeSaQueries;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathQuality;
-import io.selvedge.paths.PeerSas;
+import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.sa.SaReconciler;
 import io.selvedge.plan.AlternatePaths;
 import io.selvedge.plan.PeerPlan;
@@ -83,7 +83,7 @@ public final class HolePuncher {
             var known = attempts.get(peer.name());
             boolean isNew = known == null || !known.punch().equals(punch);
             var attempt = known == null || isNew ? new Attempt(punch, now, 0, now) : known;
-            boolean established = !PeerSas.with(peer, observed).planned().isEmpty();
+            boolean established = !PeerIkeSas.with(peer, observed).planned().isEmpty();
             if (connection.initiator()) {
                 boolean hasRelay = relayed && plan.clusterPaths().canRelayTo(peer);
                 attempt =
@@ -125,7 +125,7 @@ public final class HolePuncher {
             return attempt;
         }
         observed.with(peer).stream()
-                .filter(IkeSas::isConnecting)
+                .filter(IkeSaQueries::isConnecting)
                 .forEach(each ->
                         actions.add(
                                 SaReconciler.terminate(

@@ -6,7 +6,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.ObservedPaths;
-import io.selvedge.paths.PeerSas;
+import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.plan.PeerPlan;
 import java.util.HashSet;
 import java.util.List;
@@ -18,7 +18,7 @@ import java.util.Set;
  * the node was offline. If neither responds, the tunnel is left unchanged. Not thread-safe. Times
  * are milliseconds on a monotonic clock.
  */
-public final class IkeWorkerFallback extends FallbackDetector {
+public final class IkeWorkerFallback extends FallbackEndpointDetector {
     /**
      * The time for which a daemon must respond before the node switches to it. A starting connector
      * has all its workers running within this time.
@@ -64,7 +64,7 @@ public final class IkeWorkerFallback extends FallbackDetector {
         return !peer.bypassesWorker()
                 && peer.alternates().overUdp() == null
                 && !unresponsive.contains(peer.address())
-                && !PeerSas.with(peer, observed).planned().isEmpty();
+                && !PeerIkeSas.with(peer, observed).planned().isEmpty();
     }
 
     private boolean isWorkerUnreachable(

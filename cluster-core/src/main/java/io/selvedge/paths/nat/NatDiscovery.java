@@ -5,10 +5,10 @@ package io.selvedge.paths.nat;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NatMapping;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.IkeSas;
+import io.selvedge.paths.IkeSaQueries;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathQuality;
-import io.selvedge.paths.PeerSas;
+import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.StunResult;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
@@ -136,7 +136,7 @@ public final class NatDiscovery {
                 .filter(peer -> hasPublicResponder(peer) && !unresponsive.contains(peer.address()))
                 .sorted(Comparator.comparing(PeerPlan::daemon))
                 .flatMap(peer ->
-                        PeerSas.with(peer, observed).planned().stream()
+                        PeerIkeSas.with(peer, observed).planned().stream()
                                 .filter(_ -> Objects.requireNonNull(peer.connection()).initiator()))
                 .map(IkeSa::remoteAddress)
                 .filter(address -> !address.isV6() && address.isRoutable())
@@ -155,7 +155,7 @@ public final class NatDiscovery {
             var connection = peer.connection();
             if (connection != null && !connection.initiator() && hasPublicResponder(peer)) {
                 for (var each : observed.with(peer)) {
-                    if (IkeSas.isUsable(each)
+                    if (IkeSaQueries.isUsable(each)
                             && !each.remoteAddress().isV6()
                             && each.remoteAddress().isRoutable()) {
                         stunClients.put(each.remoteAddress(), each.localAddress());

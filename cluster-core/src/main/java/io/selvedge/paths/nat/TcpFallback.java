@@ -6,7 +6,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.ObservedPaths;
-import io.selvedge.paths.PeerSas;
+import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.TcpFallbackPlanRewriter;
 import java.util.HashMap;
@@ -22,7 +22,7 @@ import java.util.Set;
  * neither transport responds, the tunnel is left unchanged. Not thread-safe. Times are milliseconds
  * on a monotonic clock.
  */
-public final class TcpFallback extends FallbackDetector {
+public final class TcpFallback extends FallbackEndpointDetector {
     /**
      * The minimum time between the first and last probe reply that together confirm an endpoint.
      * Counting replies is not enough, because probes that were queued in a TCP connection during an
@@ -71,7 +71,7 @@ public final class TcpFallback extends FallbackDetector {
             return udp.stream().anyMatch(each -> !isConfirmed(each, MIN_SPAN_MILLIS, now));
         }
         if (!unresponsive.contains(peer.address())
-                && !PeerSas.with(peer, observed).planned().isEmpty()) {
+                && !PeerIkeSas.with(peer, observed).planned().isEmpty()) {
             return false;
         }
         int remotePort = connection.remotePort();

@@ -3,11 +3,11 @@
 package io.selvedge.paths.sa;
 
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.IkeSas;
+import io.selvedge.paths.IkeSaQueries;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
-import io.selvedge.paths.PeerSas;
-import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.paths.PeerIkeSas;
+import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import java.util.ArrayList;
@@ -53,7 +53,7 @@ public final class ConnectorSaManager {
         }
     }
 
-    public ConnectorSaManager(ProbeLog probes) {
+    public ConnectorSaManager(ProbeReplyLog probes) {
         transits = new TransitSaManager(probes);
     }
 
@@ -72,8 +72,10 @@ public final class ConnectorSaManager {
                 if (!sa.wide(plan.ownAddress()).isEmpty()) {
                     boolean failedOver = peer.alternates().usesOtherConnector();
                     long packets =
-                            IkeSas.packetsIn(sa)
-                                    + sa.transit().stream().mapToLong(IkeSa.Child::packetsIn).sum();
+                            IkeSaQueries.packetsIn(sa)
+                                    + sa.transit().stream()
+                                            .mapToLong(IkeSa.ChildSa::packetsIn)
+                                            .sum();
                     var activity =
                             activities
                                     .getOrDefault(sa.id(), new SaActivity(now, packets, now, false))
@@ -109,9 +111,11 @@ public final class ConnectorSaManager {
      * relayed traffic or its failover record has arrived.
      */
     private static boolean isSuperseded(IkeSa oldSa, PeerPlan peer, ObservedPaths observed) {
-        return PeerSas.with(peer, observed)
+        return PeerIkeSas.with(peer, observed)
                 .all()
                 .anyMatch(each ->
-                        each.isNewerThan(oldSa) && !each.initiator() && IkeSas.packetsIn(each) > 0);
+                        each.isNewerThan(oldSa)
+                                && !each.initiator()
+                                && IkeSaQueries.packetsIn(each) > 0);
     }
 }

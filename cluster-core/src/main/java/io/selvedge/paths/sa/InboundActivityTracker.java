@@ -3,7 +3,7 @@
 package io.selvedge.paths.sa;
 
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.IkeSas;
+import io.selvedge.paths.IkeSaQueries;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,8 +26,8 @@ final class InboundActivityTracker {
         var next = new HashMap<Long, Activity>();
         for (var sa : sas) {
             var known = activities.get(sa.id());
-            boolean usable = IkeSas.isUsable(sa);
-            long packets = IkeSas.packetsIn(sa);
+            boolean usable = IkeSaQueries.isUsable(sa);
+            long packets = IkeSaQueries.packetsIn(sa);
             next.put(
                     sa.id(),
                     known == null || known.usable() != usable

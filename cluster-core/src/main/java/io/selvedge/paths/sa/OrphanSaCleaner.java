@@ -3,13 +3,13 @@
 package io.selvedge.paths.sa;
 
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.IkeSas;
+import io.selvedge.paths.IkeSaQueries;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
-import io.selvedge.paths.PeerSas;
+import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.liveness.StaleSaDetector.SaKey;
 import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.PeerPlan.IkeDaemon;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -45,7 +45,7 @@ public final class OrphanSaCleaner {
      * @param replaced tests whether the SAs of earlier plans with a peer are no longer needed
      */
     record Context(
-            Daemon daemon,
+            IkeDaemon daemon,
             ObservedPaths observed,
             Map<String, PeerPlan> plannedPeers,
             Predicate<PeerPlan> replaced,
@@ -67,18 +67,18 @@ public final class OrphanSaCleaner {
             return "no longer planned";
         }
         var connection = Objects.requireNonNull(peer.connection());
-        if (!IkeSas.haveSameKeys(orphan.connection(), connection.name())) {
+        if (!IkeSaQueries.haveSameKeys(orphan.connection(), connection.name())) {
             return "authenticated with a key that is no longer accepted";
         }
-        var planned = PeerSas.with(peer, context.observed()).planned();
+        var planned = PeerIkeSas.with(peer, context.observed()).planned();
         if (planned.isEmpty()) {
             return null; // This may be the only SA that the peer has.
         }
-        boolean usable = IkeSas.isUsable(orphan);
+        boolean usable = IkeSaQueries.isUsable(orphan);
         if (usable && context.replaced().test(peer)) {
             return "replaced by a new IKE SA that is in use";
         }
-        if (!usable && !IkeSas.isConnecting(orphan)) {
+        if (!usable && !IkeSaQueries.isConnecting(orphan)) {
             return "replaced by a new IKE SA that is established";
         }
         boolean shadows =
@@ -115,14 +115,14 @@ public final class OrphanSaCleaner {
         var tunnel = new SaKey(context.daemon(), orphan.id());
         if (connection.initiator()
                 || shadowed.isEmpty()
-                || !IkeSas.isUsable(orphan)
-                || !IkeSas.isAccepted(orphan, connection)
+                || !IkeSaQueries.isUsable(orphan)
+                || !IkeSaQueries.isAccepted(orphan, connection)
                 || !seen.contains(tunnel)
                 || !rekeyed.add(tunnel)) {
             return null;
         }
         coexistingSince.put(tunnel, context.now());
-        return new PathAction.Prefer(
+        return new PathAction.Rekey(
                 context.daemon(),
                 shadowed.getLast().newestChildId(),
                 connection.name(),
@@ -142,15 +142,16 @@ public final class OrphanSaCleaner {
      */
     static List<IkeSa> shadowed(PeerPlan peer, ObservedPaths observed) {
         var connection = Objects.requireNonNull(peer.connection());
-        var tunnels = PeerSas.with(peer, observed);
+        var tunnels = PeerIkeSas.with(peer, observed);
         boolean areShadowed =
                 tunnels.unplanned().stream()
                         .filter(orphan -> orphan.id() == tunnels.activeSaId())
                         .filter(orphan -> !orphan.connection().equals(connection.name()))
                         .filter(orphan -> coversAll(orphan, peer, tunnels.planned()))
                         .filter(orphan ->
-                                IkeSas.haveSameKeys(orphan.connection(), connection.name()))
-                        .anyMatch(orphan -> orphan.initiator() || IkeSas.packetsIn(orphan) > 0);
+                                IkeSaQueries.haveSameKeys(orphan.connection(), connection.name()))
+                        .anyMatch(
+                                orphan -> orphan.initiator() || IkeSaQueries.packetsIn(orphan) > 0);
         return areShadowed ? tunnels.planned() : List.of();
     }
 
@@ -160,7 +161,8 @@ public final class OrphanSaCleaner {
      */
     private static boolean coversAll(IkeSa orphan, PeerPlan peer, List<IkeSa> planned) {
         return peer.routes().stream()
-                .filter(route -> IkeSas.anyCovers(planned, route.source(), route.to()))
-                .allMatch(route -> IkeSas.anyCovers(List.of(orphan), route.source(), route.to()));
+                .filter(route -> IkeSaQueries.anyCovers(planned, route.source(), route.to()))
+                .allMatch(route ->
+                        IkeSaQueries.anyCovers(List.of(orphan), route.source(), route.to()));
     }
 }

@@ -3,7 +3,7 @@
 package io.selvedge.paths.sa;
 
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.IkeSas;
+import io.selvedge.paths.IkeSaQueries;
 import io.selvedge.paths.PathAction;
 import io.selvedge.plan.PeerPlan;
 import java.util.Comparator;
@@ -27,7 +27,7 @@ final class SaLimits {
     /** Adds the actions that delete the excess among all IKE SAs with a peer. */
     static void enforce(PeerPlan peer, List<IkeSa> sas, List<PathAction> actions) {
         // An incoming SA that is still connecting may belong to any peer, and expires by itself.
-        deleteOldest(peer, sas, sa -> sa.initiator() && IkeSas.isConnecting(sa), actions);
+        deleteOldest(peer, sas, sa -> sa.initiator() && IkeSaQueries.isConnecting(sa), actions);
         if (peer.isRemoteEdge()) {
             deleteOldest(peer, sas, sa -> sa.state() == IkeSa.State.ESTABLISHED, actions);
             for (var sa : sas) {

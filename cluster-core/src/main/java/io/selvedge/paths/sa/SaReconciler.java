@@ -3,7 +3,7 @@
 package io.selvedge.paths.sa;
 
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.IkeSas;
+import io.selvedge.paths.IkeSaQueries;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathAction.Initiate;
@@ -11,7 +11,7 @@ import io.selvedge.paths.PathAction.Terminate;
 import io.selvedge.paths.liveness.StaleSaDetector;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.PeerPlan.IkeDaemon;
 import io.selvedge.plan.Plan;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -75,13 +75,13 @@ public final class SaReconciler {
     private final Map<String, RetryState> attempts = new HashMap<>();
     private final Map<String, RetryState> renewals = new HashMap<>();
     private final Map<String, RetryState> completions = new HashMap<>();
-    private final Map<String, Duplicates> duplicates = new HashMap<>();
+    private final Map<String, DuplicateSaState> duplicates = new HashMap<>();
 
     private boolean driftSuspected;
     private long driftSuspectedAt = Long.MIN_VALUE / 2;
 
     /** The start of the grace period and the inbound activity of one connection's duplicate SAs. */
-    private record Duplicates(long since, InboundActivityTracker activity) {}
+    private record DuplicateSaState(long since, InboundActivityTracker activity) {}
 
     public SaReconciler(StaleSaDetector staleSas) {
         this.staleSas = staleSas;
@@ -113,7 +113,7 @@ public final class SaReconciler {
         deleteUnplanned(observed, planned, remoteConnectors, replaced, now, actions);
         for (var peer : planned.values()) {
             var connection = Objects.requireNonNull(peer.connection());
-            var sas = IkeSas.of(connection.name(), observed.with(peer));
+            var sas = IkeSaQueries.of(connection.name(), observed.with(peer));
             deleteDuplicates(peer.daemon(), connection, sas, now, actions);
             deleteStale(peer.daemon(), connection, sas, now, actions);
             deleteOverBudget(peer, observed, actions);
@@ -141,7 +141,7 @@ public final class SaReconciler {
 
     /**
      * Deletes the IKE SAs of unplanned connections, at the latest when the planned SA has replaced
-     * them. {@link ClusterSaManager} handles the SAs with planned remote connectors.
+     * them. {@link RemoteClusterSaManager} handles the SAs with planned remote connectors.
      */
     private void deleteUnplanned(
             ObservedPaths observed,
@@ -151,7 +151,7 @@ public final class SaReconciler {
             long now,
             List<PathAction> actions) {
         orphans.startStep();
-        for (var daemon : Daemon.values()) {
+        for (var daemon : IkeDaemon.values()) {
             var plannedPeers = new HashMap<String, PeerPlan>();
             planned.values().stream()
                     .filter(peer -> peer.daemon() == daemon)
@@ -160,7 +160,7 @@ public final class SaReconciler {
             var context =
                     new OrphanSaCleaner.Context(daemon, observed, plannedPeers, replaced, now);
             for (var sa : daemonSas) {
-                var name = IkeSas.peerOf(sa.connection());
+                var name = IkeSaQueries.peerOf(sa.connection());
                 if (name != null
                         && !remoteConnectors.contains(name)
                         && !planned.containsKey(sa.connection())) {
@@ -202,15 +202,15 @@ public final class SaReconciler {
      * newest at both ends.
      */
     private void deleteDuplicates(
-            Daemon daemon,
+            IkeDaemon daemon,
             Connection connection,
             List<IkeSa> sas,
             long now,
             List<PathAction> actions) {
         var usable =
                 sas.stream()
-                        .filter(IkeSas::isUsable)
-                        .filter(each -> IkeSas.isAccepted(each, connection))
+                        .filter(IkeSaQueries::isUsable)
+                        .filter(each -> IkeSaQueries.isAccepted(each, connection))
                         .toList();
         if (usable.size() < 2) {
             duplicates.remove(connection.name());
@@ -218,7 +218,8 @@ public final class SaReconciler {
         }
         var state =
                 duplicates.computeIfAbsent(
-                        connection.name(), _ -> new Duplicates(now, new InboundActivityTracker()));
+                        connection.name(),
+                        _ -> new DuplicateSaState(now, new InboundActivityTracker()));
         var activity = state.activity();
         activity.observe(usable, now);
         long graceMillis = connection.initiator() ? DUPLICATE_MILLIS : 2 * DUPLICATE_MILLIS;
@@ -232,15 +233,15 @@ public final class SaReconciler {
                         !activity.isIdle(sa, now)
                                 || activity.lastPacketAt(sa) > activity.lastPacketAt(active);
         if (others.stream().noneMatch(usedByPeer)) {
-            if (IkeSas.packetsIn(active) > 0) {
+            if (IkeSaQueries.packetsIn(active) > 0) {
                 others.forEach(
                         sa -> actions.add(terminate(daemon, sa, "duplicate of the IKE SA in use")));
                 duplicates.remove(connection.name());
             }
         } else if (connection.initiator()) {
-            duplicates.put(connection.name(), new Duplicates(now, activity));
+            duplicates.put(connection.name(), new DuplicateSaState(now, activity));
             actions.add(
-                    new PathAction.Prefer(
+                    new PathAction.Rekey(
                             daemon,
                             active.newestChildId(),
                             connection.name(),
@@ -250,13 +251,13 @@ public final class SaReconciler {
 
     /** Deletes IKE SAs that the peer has lost, so that a later step initiates them again. */
     private void deleteStale(
-            Daemon daemon,
+            IkeDaemon daemon,
             Connection connection,
             List<IkeSa> sas,
             long now,
             List<PathAction> actions) {
         var name = connection.name();
-        if (sas.stream().anyMatch(each -> IkeSas.packetsIn(each) > 0)) {
+        if (sas.stream().anyMatch(each -> IkeSaQueries.packetsIn(each) > 0)) {
             renewals.remove(name);
         }
         var last = renewals.get(name);
@@ -264,7 +265,7 @@ public final class SaReconciler {
             if (staleSas.isStale(daemon, sa) && RetryState.isDue(last, now)) {
                 // Restarting an SA that is stuck connecting costs no more than waiting, so do not
                 // increase the backoff.
-                var before = IkeSas.isConnecting(sa) ? null : last;
+                var before = IkeSaQueries.isConnecting(sa) ? null : last;
                 var next = RetryState.after(before, now, RENEWAL_MIN_MILLIS, RENEWAL_MAX_MILLIS);
                 renewals.put(name, next);
                 attempts.remove(name);
@@ -282,21 +283,21 @@ public final class SaReconciler {
      * may have received the same plan or gained the other IP family in the meantime.
      */
     private void renewIncomplete(
-            Daemon daemon,
+            IkeDaemon daemon,
             Connection connection,
             List<IkeSa> sas,
             long now,
             List<PathAction> actions) {
         var name = connection.name();
         for (var sa : sas) {
-            if (!IkeSas.isUsable(sa)) {
+            if (!IkeSaQueries.isUsable(sa)) {
                 continue;
             }
-            if (IkeSas.isComplete(sa, connection)) {
+            if (IkeSaQueries.isComplete(sa, connection)) {
                 completions.remove(name);
                 continue;
             }
-            boolean oneFamily = IkeSas.isAccepted(sa, connection);
+            boolean oneFamily = IkeSaQueries.isAccepted(sa, connection);
             var last = completions.get(name);
             if (RetryState.isDue(last, now)) {
                 long max = oneFamily ? OTHER_FAMILY_MAX_MILLIS : RENEWAL_MAX_MILLIS;
@@ -314,19 +315,19 @@ public final class SaReconciler {
     }
 
     private void initiateWhenMissing(
-            Daemon daemon,
+            IkeDaemon daemon,
             Connection connection,
             List<IkeSa> sas,
             long now,
             List<PathAction> actions) {
-        if (sas.stream().anyMatch(IkeSas::isUsable)) {
+        if (sas.stream().anyMatch(IkeSaQueries::isUsable)) {
             attempts.remove(connection.name());
             return;
         }
-        boolean connecting = sas.stream().anyMatch(IkeSas::isConnecting);
+        boolean connecting = sas.stream().anyMatch(IkeSaQueries::isConnecting);
         var attempt = attempts.get(connection.name());
         if (!connecting && RetryState.isDue(attempt, now)) {
-            long max = daemon == Daemon.RELAY ? RETRY_CONNECTOR_MILLIS : RETRY_MAX_MILLIS;
+            long max = daemon == IkeDaemon.RELAY ? RETRY_CONNECTOR_MILLIS : RETRY_MAX_MILLIS;
             var next = RetryState.afterWithSlowGrowth(attempt, now, RETRY_MIN_MILLIS, max);
             attempts.put(connection.name(), next);
             if (next.tries() % DRIFT_CHECK_ATTEMPTS == 0
@@ -340,7 +341,7 @@ public final class SaReconciler {
         }
     }
 
-    public static Terminate terminate(Daemon daemon, IkeSa sa, String reason) {
+    public static Terminate terminate(IkeDaemon daemon, IkeSa sa, String reason) {
         var cause = "IKE SA of %s: %s".formatted(sa.connection(), reason);
         return new Terminate(daemon, sa.id(), sa.connection(), cause);
     }

@@ -3,11 +3,11 @@
 package io.selvedge.paths.sa;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.IkeSas;
+import io.selvedge.paths.IkeSaQueries;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
-import io.selvedge.paths.PeerSas;
-import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.paths.PeerIkeSas;
+import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import java.util.Comparator;
@@ -60,7 +60,7 @@ public final class TransitSaManager {
      */
     private static final int MAX_ATTEMPTS = 2;
 
-    private final ProbeLog probes;
+    private final ProbeReplyLog probes;
     private final Map<String, TransitSa> established = new HashMap<>();
     private final Map<String, RetryState> attempts = new HashMap<>();
     private @Nullable PeerPlan activeRelay;
@@ -75,7 +75,7 @@ public final class TransitSaManager {
 
     private record TransitSa(long since, long seenAt, long childId) {}
 
-    public TransitSaManager(ProbeLog probes) {
+    public TransitSaManager(ProbeReplyLog probes) {
         this.probes = probes;
     }
 
@@ -83,7 +83,7 @@ public final class TransitSaManager {
     public void observe(List<PeerPlan> peers, Plan plan, ObservedPaths observed, long now) {
         long highest = 0;
         for (var peer : peers) {
-            long childId = PeerSas.with(peer, observed).newestTransitId(plan.ownAddress());
+            long childId = PeerIkeSas.with(peer, observed).newestTransitId(plan.ownAddress());
             var known = established.get(peer.name());
             highest = Math.max(highest, childId);
             if (childId != 0) {
@@ -144,8 +144,8 @@ public final class TransitSaManager {
             List<PathAction> actions) {
         for (var peer : peers) {
             var connection = Objects.requireNonNull(peer.connection());
-            var planned = PeerSas.with(peer, observed).planned();
-            if (planned.stream().anyMatch(each -> IkeSas.hasTransit(each, connection))) {
+            var planned = PeerIkeSas.with(peer, observed).planned();
+            if (planned.stream().anyMatch(each -> IkeSaQueries.hasTransit(each, connection))) {
                 attempts.remove(connection.name());
             } else if (!planned.isEmpty()) {
                 var last = attempts.get(connection.name());
@@ -156,7 +156,7 @@ public final class TransitSaManager {
                                     last,
                                     now,
                                     RETRY_MIN_MILLIS,
-                                    peer.daemon() == PeerPlan.Daemon.RELAY
+                                    peer.daemon() == PeerPlan.IkeDaemon.RELAY
                                             ? RETRY_CONNECTOR_MILLIS
                                             : RETRY_MAX_MILLIS);
                     attempts.put(connection.name(), next);
@@ -168,7 +168,7 @@ public final class TransitSaManager {
                                             peer.daemon(),
                                             planned.getLast(),
                                             "failed to add the planned transit CHILD_SA")
-                                    : new PathAction.Widen(
+                                    : new PathAction.AddTransitSa(
                                             peer.daemon(),
                                             connection,
                                             "relay " + peer.name() + " has no transit CHILD_SA"));
@@ -207,7 +207,7 @@ public final class TransitSaManager {
             exchangeAt = now;
             exchangeWith = chosen.address();
             actions.add(
-                    new PathAction.Prefer(
+                    new PathAction.Rekey(
                             chosen.daemon(),
                             of(chosen).childId(),
                             Objects.requireNonNull(chosen.connection()).name(),

@@ -3,14 +3,14 @@
 package io.selvedge.paths.select;
 
 import io.selvedge.model.ActiveConnectors;
-import io.selvedge.model.HoldDown;
+import io.selvedge.model.FlapDampingPolicy;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
-import io.selvedge.paths.PeerSas;
+import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.liveness.BlackholeDetector;
 import io.selvedge.paths.liveness.ConnectorMonitor;
-import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.sa.SaReconciler;
 import io.selvedge.paths.sa.TransitSaManager;
 import io.selvedge.plan.PeerPlan;
@@ -40,7 +40,8 @@ final class ConnectorFailover {
     static final long PROBATION_MILLIS = 4_000;
 
     /** Doubles the hold-down time of a connector that fails within 10 s of its recovery. */
-    private static final HoldDown HOLD_DOWN = new HoldDown(PROBATION_MILLIS, 300_000, 10_000);
+    private static final FlapDampingPolicy HOLD_DOWN =
+            new FlapDampingPolicy(PROBATION_MILLIS, 300_000, 10_000);
 
     /**
      * The delay between two consecutive nodes returning to a recovered connector, so that 100 nodes
@@ -73,7 +74,7 @@ final class ConnectorFailover {
      */
     private record ConnectorStatus(boolean hasTransit, long since, long probationMillis) {}
 
-    ConnectorFailover(ProbeLog probes) {
+    ConnectorFailover(ProbeReplyLog probes) {
         transits = new TransitSaManager(probes);
     }
 
@@ -107,7 +108,7 @@ final class ConnectorFailover {
         blackholes.retain(connectors.stream().map(PeerPlan::address).toList());
         var established = new TreeSet<IpAddress>();
         for (var connector : connectors) {
-            var tunnels = PeerSas.with(connector, observed);
+            var tunnels = PeerIkeSas.with(connector, observed);
             if (!deleteIfFaulty(connector, fault(connector, connectors), tunnels, now, actions)
                     && tunnels.isEstablished()) {
                 established.add(connector.address());
@@ -149,7 +150,7 @@ final class ConnectorFailover {
     private boolean deleteIfFaulty(
             PeerPlan connector,
             @Nullable String fault,
-            PeerSas tunnels,
+            PeerIkeSas tunnels,
             long now,
             List<PathAction> actions) {
         boolean hasTransit = transits.hasTransit(connector);

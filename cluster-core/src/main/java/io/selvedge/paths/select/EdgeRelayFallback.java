@@ -5,8 +5,8 @@ package io.selvedge.paths.select;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
-import io.selvedge.paths.PeerSas;
-import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.paths.PeerIkeSas;
+import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.sa.RetryState;
 import io.selvedge.paths.sa.SaReconciler;
 import io.selvedge.paths.sa.TransitSaManager;
@@ -44,10 +44,10 @@ final class EdgeRelayFallback {
 
     private final Map<IpAddress, RetryState> backingOff = new HashMap<>();
     private final TransitSaManager transits;
-    private final ProbeLog probes;
+    private final ProbeReplyLog probes;
     private List<PeerPlan> candidates = List.of();
 
-    EdgeRelayFallback(ProbeLog probes) {
+    EdgeRelayFallback(ProbeReplyLog probes) {
         this.probes = probes;
         this.transits = new TransitSaManager(probes);
     }
@@ -88,7 +88,7 @@ final class EdgeRelayFallback {
             long now,
             List<PathAction> actions) {
         for (var peer : plan.peers().values()) {
-            var tunnels = PeerSas.with(peer, observed);
+            var tunnels = PeerIkeSas.with(peer, observed);
             if (!peer.alternates().edgeRelayRoutes().isEmpty()
                     && tunnels.isEstablished()
                     && tunnels.all().allMatch(each -> each.age().compareTo(MIN_TUNNEL_AGE) >= 0)

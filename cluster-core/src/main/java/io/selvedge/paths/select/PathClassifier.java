@@ -3,14 +3,14 @@
 package io.selvedge.paths.select;
 
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.IkeSas;
+import io.selvedge.paths.IkeSaQueries;
 import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.PeerPath.PathType;
 import io.selvedge.paths.PeerPath.State;
-import io.selvedge.paths.PeerSas;
 import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.PeerPlan.IkeDaemon;
 import io.selvedge.plan.TcpFallbackPlanRewriter;
 import org.jspecify.annotations.Nullable;
 
@@ -28,15 +28,16 @@ final class PathClassifier {
             @Nullable PeerPlan relay,
             long now) {
         var connection = peer.connection();
-        var established = PeerSas.with(peer, observed).current();
+        var established = PeerIkeSas.with(peer, observed).current();
         var type = typeOf(peer, !established.isEmpty(), directHealthy, relay != null);
         boolean initiated =
-                connection != null && !IkeSas.of(connection.name(), observed.with(peer)).isEmpty();
+                connection != null
+                        && !IkeSaQueries.of(connection.name(), observed.with(peer)).isEmpty();
         var state = type != PathType.NONE ? State.UP : initiated ? State.CONNECTING : State.DOWN;
         var details =
                 new PeerPath.Details(
                         type == PathType.RELAY && relay != null ? relay.name() : null,
-                        peer.daemon() == Daemon.RELAY
+                        peer.daemon() == IkeDaemon.RELAY
                                 && relay != null
                                 && !relay.peer().equals(peer.peer()),
                         usesTcp(type == PathType.RELAY && relay != null ? relay : peer, observed));
@@ -51,8 +52,8 @@ final class PathClassifier {
     }
 
     private static boolean usesTcp(PeerPlan nextHop, ObservedPaths observed) {
-        return nextHop.daemon() == Daemon.RELAY
-                && PeerSas.with(nextHop, observed).current().stream()
+        return nextHop.daemon() == IkeDaemon.RELAY
+                && PeerIkeSas.with(nextHop, observed).current().stream()
                         .anyMatch(each ->
                                 each.remoteAddress()
                                         .equals(TcpFallbackPlanRewriter.loopbackAddress(nextHop)));

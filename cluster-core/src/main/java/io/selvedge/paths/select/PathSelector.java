@@ -6,17 +6,17 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.IkeSas;
+import io.selvedge.paths.IkeSaQueries;
 import io.selvedge.paths.NatTraversalActions;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathDecision;
 import io.selvedge.paths.PathQuality;
+import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.PeerPath.PathType;
-import io.selvedge.paths.PeerSas;
 import io.selvedge.paths.StunResult;
-import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.liveness.ProbeTargetSelector;
 import io.selvedge.paths.liveness.StaleSaDetector;
 import io.selvedge.paths.nat.HolePuncher;
@@ -28,7 +28,7 @@ import io.selvedge.paths.select.PathStateMachine.State;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.PeerPlan.IkeDaemon;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
@@ -65,7 +65,7 @@ public final class PathSelector {
      */
     static final int TOLERATED_MISSES = 2;
 
-    private final ProbeLog probes;
+    private final ProbeReplyLog probes;
     private final StaleSaDetector staleSas;
     private final ProbeTargetSelector probeSchedule;
     private final RelaySelector relays;
@@ -91,7 +91,7 @@ public final class PathSelector {
     /** The path MTU to each peer that has a reduced MTU, by fabric address. */
     private final Map<IpAddress, Integer> pathMtus = new HashMap<>();
 
-    public PathSelector(ProbeLog probes) {
+    public PathSelector(ProbeReplyLog probes) {
         this.probes = probes;
         this.staleSas = new StaleSaDetector(probes);
         this.tunnels = new SaReconciler(staleSas);
@@ -182,11 +182,11 @@ public final class PathSelector {
         var routes = new TreeMap<String, PlannedResource<IpResource>>();
         var connector = relays.connector();
         for (var peer : plan.peers().values()) {
-            var tunnels = PeerSas.with(peer, observed);
+            var tunnels = PeerIkeSas.with(peer, observed);
             boolean established = tunnels.isEstablished();
             var daemonRoutes =
                     tunnels.routeToDaemon(routesTo(peer), peer.address(), plan.ownAddress());
-            if (peer.daemon() == Daemon.DIRECT) {
+            if (peer.daemon() == IkeDaemon.DIRECT) {
                 var directRoutes = directRoutes(plan, peer, observed, now, abandoned);
                 if (!directRoutes.isEmpty()
                         && (directRoutes.size() == peer.routes().size() || !isRelayUp())) {
@@ -228,7 +228,7 @@ public final class PathSelector {
         for (var peer : plan.peers().values()) {
             if (edge != null
                     && !peer.alternates().edgeRelayRoutes().isEmpty()
-                    && !PeerSas.with(peer, observed).isEstablished()) {
+                    && !PeerIkeSas.with(peer, observed).isEstablished()) {
                 addRoutes(
                         peer.alternates().edgeRelayRoutes(),
                         "no connector is reachable, so edge %s relays".formatted(edge.name()),
@@ -254,10 +254,10 @@ public final class PathSelector {
      */
     private boolean hasPendingOrphanSa(PeerPlan peer, ObservedPaths observed) {
         var planned = peer.connection();
-        return peer.daemon() == Daemon.DIRECT
+        return peer.daemon() == IkeDaemon.DIRECT
                 && planned != null
                 && observed.with(peer).stream()
-                        .filter(IkeSas::isConnecting)
+                        .filter(IkeSaQueries::isConnecting)
                         .filter(IkeSa::initiator)
                         .anyMatch(each -> !each.connection().equals(planned.name()))
                 && routesTo(peer).stream().noneMatch(observed::isInstalled)
@@ -355,7 +355,7 @@ public final class PathSelector {
     public boolean mayChangePath(Plan plan, IpAddress answering, long now) {
         var direct =
                 plan.peers().values().stream()
-                        .filter(peer -> peer.daemon() == Daemon.DIRECT)
+                        .filter(peer -> peer.daemon() == IkeDaemon.DIRECT)
                         .toList();
         return direct.stream().anyMatch(peer -> peer.address().equals(answering))
                 ? direct.stream()
@@ -391,7 +391,7 @@ public final class PathSelector {
             long now,
             Map<String, String> abandoned) {
         var before = routesTo(peer).stream().filter(observed::isInstalled).toList();
-        var tunnels = PeerSas.with(peer, observed);
+        var tunnels = PeerIkeSas.with(peer, observed);
         if (!tunnels.isEstablished()) {
             probedSaIds.remove(peer.name());
             probes.forget(peer.address(), now);
@@ -449,9 +449,9 @@ public final class PathSelector {
      * are no longer needed.
      */
     private boolean isReplaced(PeerPlan peer, ObservedPaths observed, long now) {
-        var tunnels = PeerSas.with(peer, observed);
+        var tunnels = PeerIkeSas.with(peer, observed);
         var connection = Objects.requireNonNull(peer.connection());
-        if (peer.daemon() == Daemon.DIRECT) {
+        if (peer.daemon() == IkeDaemon.DIRECT) {
             return tunnels.isPlannedInUse()
                     && recentReplies(peer, now) >= PathStateMachine.REQUIRED_REPLIES;
         }
@@ -462,7 +462,8 @@ public final class PathSelector {
             // narrower selectors and gets them all.
         }
         return tunnels.isPlannedInUse()
-                && tunnels.planned().stream().anyMatch(each -> IkeSas.hasTransit(each, connection));
+                && tunnels.planned().stream()
+                        .anyMatch(each -> IkeSaQueries.hasTransit(each, connection));
     }
 
     private long recentReplies(PeerPlan peer, long now) {
@@ -471,7 +472,7 @@ public final class PathSelector {
 
     private boolean isDownWhileRelayResponds(Plan plan, PeerPlan direct, long now) {
         return plan.peers().values().stream()
-                .filter(peer -> peer.daemon() == Daemon.RELAY)
+                .filter(peer -> peer.daemon() == IkeDaemon.RELAY)
                 .anyMatch(relay -> probes.isUnresponsive(direct.address(), relay.address(), now));
     }
 

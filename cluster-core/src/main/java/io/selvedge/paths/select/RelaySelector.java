@@ -6,13 +6,13 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
-import io.selvedge.paths.PeerSas;
-import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.paths.PeerIkeSas;
+import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.sa.ConnectorSaManager;
 import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.PeerPlan.IkeDaemon;
 import io.selvedge.plan.Plan;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +34,7 @@ final class RelaySelector {
     private boolean isolated;
     private Map<String, Long> packetsReceived = Map.of();
 
-    RelaySelector(ProbeLog probes) {
+    RelaySelector(ProbeReplyLog probes) {
         failover = new ConnectorFailover(probes);
         handover = new ConnectorSaManager(probes);
     }
@@ -56,7 +56,7 @@ final class RelaySelector {
         } else {
             var all =
                     plan.peers().values().stream()
-                            .filter(peer -> peer.daemon() == Daemon.RELAY)
+                            .filter(peer -> peer.daemon() == IkeDaemon.RELAY)
                             .map(PeerPlan::peer)
                             .toList();
             connectors =
@@ -72,7 +72,7 @@ final class RelaySelector {
         connector =
                 withTransit.isEmpty()
                         ? connectors.stream()
-                                .filter(peer -> PeerSas.with(peer, observed).isEstablished())
+                                .filter(peer -> PeerIkeSas.with(peer, observed).isEstablished())
                                 .findFirst()
                                 .orElse(null)
                         : failover.activeRelay();
@@ -92,8 +92,8 @@ final class RelaySelector {
                                 Collectors.toMap(
                                         PeerPlan::name,
                                         peer ->
-                                                PeerSas.with(peer, observed)
-                                                        .packets(IkeSa.Child::packetsIn)));
+                                                PeerIkeSas.with(peer, observed)
+                                                        .packets(IkeSa.ChildSa::packetsIn)));
         if (connector == null || unresponsive.contains(connector.address())) {
             isolated = true;
         } else if (packetsReceived.getOrDefault(connector.name(), 0L)
@@ -108,7 +108,7 @@ final class RelaySelector {
      */
     static boolean isConnector(Plan plan) {
         return plan.peers().values().stream()
-                .filter(peer -> peer.daemon() == Daemon.RELAY)
+                .filter(peer -> peer.daemon() == IkeDaemon.RELAY)
                 .map(PeerPlan::connection)
                 .anyMatch(connection ->
                         connection != null && (!connection.initiator() || isMesh(connection)));

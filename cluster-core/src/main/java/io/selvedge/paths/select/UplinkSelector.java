@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
-import io.selvedge.model.HoldDown;
+import io.selvedge.model.FlapDampingPolicy;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.plan.Uplink;
 import java.util.ArrayDeque;
@@ -40,7 +40,8 @@ public final class UplinkSelector {
      */
     static final int FAILBACK_ROUNDS = 10;
 
-    private static final HoldDown HOLD_DOWN = new HoldDown(FAILBACK_ROUNDS, 320, 60);
+    private static final FlapDampingPolicy HOLD_DOWN =
+            new FlapDampingPolicy(FAILBACK_ROUNDS, 320, 60);
 
     /**
      * The number of rounds at the start of each minute in which a metered uplink is probed during a
@@ -73,10 +74,10 @@ public final class UplinkSelector {
         METERED
     }
 
-    private record Round(int sent, int answered) {}
+    private record ProbeRound(int sent, int answered) {}
 
     private static final class UplinkStats {
-        final Deque<Round> rounds = new ArrayDeque<>();
+        final Deque<ProbeRound> rounds = new ArrayDeque<>();
         final Map<IkeEndpoint, Integer> answers = new HashMap<>();
         @Nullable IkeEndpoint bestEndpoint;
         int probesPerEndpoint;
@@ -98,7 +99,7 @@ public final class UplinkSelector {
                 int answered = Math.min(probesPerEndpoint, best.map(Map.Entry::getValue).orElse(0));
                 bestEndpoint = best.map(Map.Entry::getKey).orElse(null);
                 lossFreeRounds = answered == probesPerEndpoint ? lossFreeRounds + 1 : 0;
-                rounds.addLast(new Round(probesPerEndpoint, answered));
+                rounds.addLast(new ProbeRound(probesPerEndpoint, answered));
             }
             if (!rounds.isEmpty() && (probesPerEndpoint == 0 || rounds.size() > WINDOW_ROUNDS)) {
                 rounds.removeFirst();
@@ -107,15 +108,15 @@ public final class UplinkSelector {
         }
 
         int sent() {
-            return rounds.stream().mapToInt(Round::sent).sum();
+            return rounds.stream().mapToInt(ProbeRound::sent).sum();
         }
 
         int lost() {
-            return sent() - rounds.stream().mapToInt(Round::answered).sum();
+            return sent() - rounds.stream().mapToInt(ProbeRound::answered).sum();
         }
 
         boolean isDown() {
-            return new Round(BURST_PROBES, 0).equals(rounds.peekLast());
+            return new ProbeRound(BURST_PROBES, 0).equals(rounds.peekLast());
         }
 
         boolean isFailing() {

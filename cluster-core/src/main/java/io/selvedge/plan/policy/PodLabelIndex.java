@@ -22,7 +22,7 @@ final class PodLabelIndex {
     private final Map<PodLabel, List<IpAddress>> addresses = new HashMap<>();
 
     /** Adds an address that is not in the index. */
-    void add(IpAddress address, PolicyPod pod) {
+    void add(IpAddress address, PolicyPodAttributes pod) {
         forEachLabel(
                 pod,
                 label -> {
@@ -32,7 +32,7 @@ final class PodLabelIndex {
     }
 
     /** Removes an address that was added with the same pod. */
-    void remove(IpAddress address, PolicyPod pod) {
+    void remove(IpAddress address, PolicyPodAttributes pod) {
         forEachLabel(
                 pod,
                 label -> {
@@ -76,7 +76,7 @@ final class PodLabelIndex {
         return addresses.getOrDefault(label, List.of());
     }
 
-    private static void forEachLabel(PolicyPod pod, Consumer<PodLabel> action) {
+    private static void forEachLabel(PolicyPodAttributes pod, Consumer<PodLabel> action) {
         var labels = pod.labels();
         if (labels == null) {
             action.accept(PodLabel.ANY);

@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
  *     its name label.
  */
 record PodMatcher(Map<String, SortedMap<String, String>> namespaces, boolean listsAllNamespaces) {
-    Certainty match(PodSelector selector, PolicyPod pod) {
+    TriStateMatch match(PodSelector selector, PolicyPodAttributes pod) {
         var result = matchNamespace(selector.namespaces(), pod.namespace());
         var labels = pod.labels();
         for (var requirement : selector.pods().requirements()) {
-            if (result == Certainty.NO) {
+            if (result == TriStateMatch.NO) {
                 break;
             }
             result = result.and(match(requirement, labels));
@@ -29,8 +29,8 @@ record PodMatcher(Map<String, SortedMap<String, String>> namespaces, boolean lis
     }
 
     /** Matches a selector against a namespace, whose name is empty if it is unknown. */
-    Certainty matchNamespace(LabelSelector selector, String namespace) {
-        var result = Certainty.YES;
+    TriStateMatch matchNamespace(LabelSelector selector, String namespace) {
+        var result = TriStateMatch.YES;
         for (var requirement : selector.requirements()) {
             result = result.and(match(requirement, labels(namespace, requirement.key())));
         }
@@ -49,9 +49,9 @@ record PodMatcher(Map<String, SortedMap<String, String>> namespaces, boolean lis
         return labels != null || listsAllNamespaces ? labels : Map.of();
     }
 
-    private static Certainty match(
+    private static TriStateMatch match(
             LabelSelector.Requirement requirement, @Nullable Map<String, String> labels) {
-        return labels == null ? Certainty.MAYBE : Certainty.of(requirement.matches(labels));
+        return labels == null ? TriStateMatch.MAYBE : TriStateMatch.of(requirement.matches(labels));
     }
 
     /** Returns the only namespace that a selector can match, or "" if it can match several. */

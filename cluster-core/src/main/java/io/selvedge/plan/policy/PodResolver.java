@@ -51,9 +51,9 @@ public final class PodResolver {
      */
     static final int MAX_REPORTED_ADDRESSES = 2_048;
 
-    private final Map<IpAddress, List<PolicyPod>> nodeClaims = new HashMap<>();
-    private final Map<IpAddress, List<PolicyPod>> cloudClaims = new HashMap<>();
-    private final Map<IpAddress, PolicyPod> resolved = new HashMap<>();
+    private final Map<IpAddress, List<PolicyPodAttributes>> nodeClaims = new HashMap<>();
+    private final Map<IpAddress, List<PolicyPodAttributes>> cloudClaims = new HashMap<>();
+    private final Map<IpAddress, PolicyPodAttributes> resolved = new HashMap<>();
     private final Map<Subject, NodeRecords> nodes = new HashMap<>();
     private PersistentSortedMap<Subject, PolicyInputs.NodeCidrs> grants =
             PersistentSortedMap.empty();
@@ -62,10 +62,10 @@ public final class PodResolver {
     private Map<String, PodIdentity> cloudPods = Map.of();
     private Map<IpAddress, LocalPod> localPods = Map.of();
     private LocalRecords localRecords = new LocalRecords(null, List.of(), List.of());
-    private Networks networks = Networks.NONE;
+    private PodNetworks networks = PodNetworks.NONE;
 
     /** A pod address on this node, with the bridge port that may use it. */
-    record LocalPod(String hostInterface, Bytes mac, PolicyPod pod) {}
+    record LocalPod(String hostInterface, Bytes mac, PolicyPodAttributes pod) {}
 
     /**
      * The networks of the nodes whose pods Selvedge attaches.
@@ -73,8 +73,8 @@ public final class PodResolver {
      * @param cidrs their pod CIDRs, without overlaps
      * @param nodeAddresses the addresses in those CIDRs that the nodes use themselves
      */
-    record Networks(NavigableSet<Cidr> cidrs, Set<IpAddress> nodeAddresses) {
-        static final Networks NONE = new Networks(Collections.emptyNavigableSet(), Set.of());
+    record PodNetworks(NavigableSet<Cidr> cidrs, Set<IpAddress> nodeAddresses) {
+        static final PodNetworks NONE = new PodNetworks(Collections.emptyNavigableSet(), Set.of());
 
         boolean contains(IpAddress address) {
             return address.asCidr().overlapIn(cidrs) != null;
@@ -113,7 +113,7 @@ public final class PodResolver {
                 pod == null
                         && networks.contains(address)
                         && !networks.nodeAddresses().contains(address);
-        return new PolicyConnection.End(unknown ? PolicyPod.UNKNOWN : pod, address);
+        return new PolicyConnection.End(unknown ? PolicyPodAttributes.UNKNOWN : pod, address);
     }
 
     /** Returns the addresses of the pod {@code namespace/name} in order, by a linear search. */
@@ -126,7 +126,7 @@ public final class PodResolver {
     }
 
     /** Returns the pod that a record or an attachment places at an address, or null. */
-    @Nullable PolicyPod claimant(IpAddress address) {
+    @Nullable PolicyPodAttributes claimant(IpAddress address) {
         return resolved.get(address);
     }
 
@@ -134,12 +134,12 @@ public final class PodResolver {
         return localPods;
     }
 
-    Networks networks() {
+    PodNetworks networks() {
         return networks;
     }
 
     /** Applies a new state, and returns the previous claimant of each address that changed. */
-    Map<IpAddress, @Nullable PolicyPod> update(PolicyInputs inputs) {
+    Map<IpAddress, @Nullable PolicyPodAttributes> update(PolicyInputs inputs) {
         var touched = new HashSet<IpAddress>();
         updateNodes(inputs, touched);
 
@@ -160,7 +160,7 @@ public final class PodResolver {
             localRecords = recordsNow;
         }
 
-        var previous = new HashMap<IpAddress, @Nullable PolicyPod>();
+        var previous = new HashMap<IpAddress, @Nullable PolicyPodAttributes>();
         for (var address : touched) {
             var pod = resolve(address);
             var before = pod == null ? resolved.remove(address) : resolved.put(address, pod);
@@ -197,7 +197,7 @@ public final class PodResolver {
                 nodeAddresses.add(cidr.gateway());
                 Stream.ofNullable(cidr.probeAddress()).forEach(nodeAddresses::add);
             }
-            networks = new Networks(new TreeSet<>(Cidr.merged(cidrs)), nodeAddresses);
+            networks = new PodNetworks(new TreeSet<>(Cidr.merged(cidrs)), nodeAddresses);
             touched.addAll(cloudClaims.keySet());
             touched.addAll(nodeClaims.keySet());
         }
@@ -219,7 +219,7 @@ public final class PodResolver {
         if (node == null) {
             return;
         }
-        BiConsumer<PolicyPod, List<IpAddress>> claim =
+        BiConsumer<PolicyPodAttributes, List<IpAddress>> claim =
                 (pod, addresses) -> {
                     for (var address : addresses) {
                         if (node.cidrs().stream().anyMatch(cidr -> cidr.contains(address))) {
@@ -239,24 +239,30 @@ public final class PodResolver {
                 }
                 var pod = listed(pods, entry.pod(), entry.uid());
                 claim.accept(
-                        pod == null ? PolicyPod.UNKNOWN : PolicyPod.of(pod), entry.addresses());
+                        pod == null ? PolicyPodAttributes.UNKNOWN : PolicyPodAttributes.of(pod),
+                        entry.addresses());
             }
         } else if (pods != null) {
-            pods.pods().values().forEach(pod -> claim.accept(PolicyPod.of(pod), pod.addresses()));
+            pods.pods()
+                    .values()
+                    .forEach(pod -> claim.accept(PolicyPodAttributes.of(pod), pod.addresses()));
         }
     }
 
     private void claimCloudPod(
             @Nullable PodIdentity identity, boolean add, Set<IpAddress> touched) {
         if (identity != null) {
-            var pod = PolicyPod.of(identity);
+            var pod = PolicyPodAttributes.of(identity);
             identity.addresses().forEach(address -> claim(cloudClaims, address, pod, add));
             touched.addAll(identity.addresses());
         }
     }
 
     private static void claim(
-            Map<IpAddress, List<PolicyPod>> claims, IpAddress address, PolicyPod pod, boolean add) {
+            Map<IpAddress, List<PolicyPodAttributes>> claims,
+            IpAddress address,
+            PolicyPodAttributes pod,
+            boolean add) {
         var claimants = new ArrayList<>(claims.getOrDefault(address, List.of()));
         if (add) {
             claimants.add(pod);
@@ -270,7 +276,7 @@ public final class PodResolver {
         }
     }
 
-    private @Nullable PolicyPod resolve(IpAddress address) {
+    private @Nullable PolicyPodAttributes resolve(IpAddress address) {
         var local = localPods.get(address);
         if (local != null) {
             return local.pod();
@@ -279,12 +285,12 @@ public final class PodResolver {
         if (claimants == null || networks.nodeAddresses().contains(address)) {
             return null;
         }
-        var first = Collections.min(claimants, Comparator.comparing(PolicyPod::name));
+        var first = Collections.min(claimants, Comparator.comparing(PolicyPodAttributes::name));
         for (var pod : claimants) {
             if (!pod.namespace().equals(first.namespace())
                     || !Objects.equals(pod.labels(), first.labels())
                     || !Objects.equals(pod.ports(), first.ports())) {
-                return PolicyPod.UNKNOWN;
+                return PolicyPodAttributes.UNKNOWN;
             }
         }
         return first;
@@ -301,11 +307,11 @@ public final class PodResolver {
         return local;
     }
 
-    private static PolicyPod identify(
+    private static PolicyPodAttributes identify(
             PodAttachment attachment, @Nullable NodePods pods, List<RunningPod> runningPods) {
         var listed = listed(pods, attachment);
         if (listed != null) {
-            return PolicyPod.of(listed);
+            return PolicyPodAttributes.of(listed);
         }
         boolean anonymous = attachment.name().isEmpty();
         for (var running : runningPods) {
@@ -318,10 +324,11 @@ public final class PodResolver {
                 // A source without labels, such as the CNI result cache, reports an empty map.
                 var labels = running.labels().isEmpty() ? null : running.labels();
                 return listed != null
-                        ? PolicyPod.of(listed)
-                        : new PolicyPod(running.namespace(), running.name(), labels, null);
+                        ? PolicyPodAttributes.of(listed)
+                        : new PolicyPodAttributes(
+                                running.namespace(), running.name(), labels, null);
             }
         }
-        return new PolicyPod(attachment.namespace(), attachment.name(), null, null);
+        return new PolicyPodAttributes(attachment.namespace(), attachment.name(), null, null);
     }
 }

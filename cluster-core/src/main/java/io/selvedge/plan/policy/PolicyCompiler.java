@@ -8,10 +8,10 @@ import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.NetworkPolicy.Tier;
 import io.selvedge.model.PodSelector;
 import io.selvedge.plan.policy.PolicyResource.AddressElement;
+import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
 import io.selvedge.plan.policy.PolicyResource.Chain;
 import io.selvedge.plan.policy.PolicyResource.CidrElement;
 import io.selvedge.plan.policy.PolicyResource.Hook;
-import io.selvedge.plan.policy.PolicyResource.OpenPort;
 import io.selvedge.plan.policy.PolicyResource.PodChain;
 import io.selvedge.plan.policy.PolicyResource.PortElement;
 import io.selvedge.replication.policy.BucketedMap;
@@ -40,24 +40,24 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PolicyCompiler {
     private final PodResolver resolver = new PodResolver();
-    private final PolicyChains chains = new PolicyChains(new ChangeRecorder());
+    private final PolicyChainBuilder chains = new PolicyChainBuilder(new ChangeRecorder());
 
     /** The known pods by namespace. The key is "" if the namespace is unknown. */
-    private final Map<String, Map<IpAddress, PolicyPod>> pods = new HashMap<>();
+    private final Map<String, Map<IpAddress, PolicyPodAttributes>> pods = new HashMap<>();
 
     private final PodLabelIndex podsByLabel = new PodLabelIndex();
-    private final SelectorIndex<PolicySet> sets = new SelectorIndex<>();
+    private final SelectorIndex<PolicySetDefinition> sets = new SelectorIndex<>();
     private final SelectorIndex<NetworkPolicy> policiesBySubject = new SelectorIndex<>();
-    private final Map<IpAddress, Assignment> assignments = new HashMap<>();
+    private final Map<IpAddress, AddressAssignment> assignments = new HashMap<>();
 
     /** The net change of the current update: +1 for an added resource, -1 for a removed one. */
     private Map<PolicyResource, Integer> delta = new LinkedHashMap<>();
 
     private Map<String, NetworkPolicy> policies = Map.of();
     private PodMatcher matcher = new PodMatcher(Map.of(), false);
-    private PodResolver.Networks networks = PodResolver.Networks.NONE;
+    private PodResolver.PodNetworks networks = PodResolver.PodNetworks.NONE;
     private Map<IpAddress, PodResolver.LocalPod> localPods = Map.of();
-    private AddressSubstitutions substitutions = AddressSubstitutions.NONE;
+    private GatewayAddressSubstitutions substitutions = GatewayAddressSubstitutions.NONE;
     private boolean hasSnapshot;
 
     /**
@@ -65,10 +65,10 @@ public final class PolicyCompiler {
      *
      * @param id a digest of the names of those policies
      */
-    private record PodClass(String id, Map<Hook, String> chains) {}
+    private record SharedPodChains(String id, Map<Hook, String> chains) {}
 
     /** The class of a local address, with its chain assignments followed by its open port. */
-    private record Assignment(String classId, List<PolicyResource> resources) {}
+    private record AddressAssignment(String classId, List<PolicyResource> resources) {}
 
     /** Applies a new state, and returns the change from the previous state's resources. */
     public PolicyChange update(PolicyInputs inputs) {
@@ -123,13 +123,14 @@ public final class PolicyCompiler {
 
     private void recordNetworkSets(int sign) {
         sets.forEach((name, set) -> {
-            if (set instanceof PolicySet.Fixed) {
+            if (set instanceof PolicySetDefinition.Fixed) {
                 allElements(name, set, element -> record(element, sign));
             }
         });
     }
 
-    private void updatePods(Map<IpAddress, @Nullable PolicyPod> previous, Set<IpAddress> stale) {
+    private void updatePods(
+            Map<IpAddress, @Nullable PolicyPodAttributes> previous, Set<IpAddress> stale) {
         stale.addAll(BucketedMap.changedKeys(localPods, resolver.localPods()));
         var changed = new TreeSet<>(previous.keySet());
         changed.addAll(stale);
@@ -182,7 +183,7 @@ public final class PolicyCompiler {
                     namespace,
                     null,
                     (name, set) -> {
-                        if (set instanceof PolicySet.Selected(var selector, _)
+                        if (set instanceof PolicySetDefinition.SelectedPods(var selector, _)
                                 && affected.test(selector)) {
                             members.forEach((address, pod) -> {
                                 elements(name, set, before, address, pod, each -> record(each, -1));
@@ -220,7 +221,7 @@ public final class PolicyCompiler {
 
     /** Returns whether a change to a NetworkPolicy affects only the policy's own chains. */
     private boolean differOnlyInRules(NetworkPolicy before, NetworkPolicy after) {
-        return (substitutions.equals(AddressSubstitutions.NONE)
+        return (substitutions.equals(GatewayAddressSubstitutions.NONE)
                         || Objects.equals(
                                 before.rules().get(Direction.EGRESS),
                                 after.rules().get(Direction.EGRESS)))
@@ -240,14 +241,14 @@ public final class PolicyCompiler {
      * class, so the other policies are matched against only one of these pods.
      */
     private void reassign(Set<IpAddress> stale, List<PodSelector> subjects) {
-        var byId = new HashMap<String, PodClass>();
-        var byTransition = new HashMap<Map.Entry<String, List<Certainty>>, PodClass>();
+        var byId = new HashMap<String, SharedPodChains>();
+        var byTransition = new HashMap<Map.Entry<String, List<TriStateMatch>>, SharedPodChains>();
         for (var address : subjects.isEmpty() ? Set.<IpAddress>of() : localPods.keySet()) {
             var before = assignments.get(address);
             if (before != null && !stale.contains(address)) {
                 var pod = Objects.requireNonNull(localPods.get(address)).pod();
                 var matches = subjects.stream().map(each -> matcher.match(each, pod)).toList();
-                if (matches.stream().anyMatch(match -> match != Certainty.NO)) {
+                if (matches.stream().anyMatch(match -> match != TriStateMatch.NO)) {
                     var transition = Map.entry(before.classId(), matches);
                     assign(
                             address,
@@ -262,7 +263,7 @@ public final class PolicyCompiler {
     }
 
     /** Returns the class of a pod, and builds its chains unless this update already has. */
-    private PodClass classify(PolicyPod pod, Map<String, PodClass> built) {
+    private SharedPodChains classify(PolicyPodAttributes pod, Map<String, SharedPodChains> built) {
         var selections = selections(pod);
         var parts = new ArrayList<String>();
         for (var each : selections) {
@@ -270,12 +271,12 @@ public final class PolicyCompiler {
             parts.add(Boolean.toString(each.certain()));
         }
         return built.computeIfAbsent(
-                PolicySet.uniqueName("class", parts),
-                id -> new PodClass(id, build(pod, selections)));
+                PolicySetDefinition.uniqueName("class", parts),
+                id -> new SharedPodChains(id, build(pod, selections)));
     }
 
     /** Replaces the open port and the chains of an address. A null class removes them. */
-    private void assign(IpAddress address, @Nullable PodClass podClass) {
+    private void assign(IpAddress address, @Nullable SharedPodChains podClass) {
         var before = assignments.remove(address);
         if (before != null) {
             recordAssignments(before.resources(), -1);
@@ -285,28 +286,33 @@ public final class PolicyCompiler {
             var resources = new ArrayList<PolicyResource>();
             podClass.chains()
                     .forEach((hook, chain) -> resources.add(new PodChain(address, hook, chain)));
-            resources.add(new OpenPort(local.hostInterface(), address, local.mac()));
-            assignments.put(address, new Assignment(podClass.id(), List.copyOf(resources)));
+            resources.add(new AllowedBridgePort(local.hostInterface(), address, local.mac()));
+            assignments.put(address, new AddressAssignment(podClass.id(), List.copyOf(resources)));
             recordAssignments(resources, 1);
         }
     }
 
-    private List<PolicyChains.Selection> selections(PolicyPod pod) {
-        var selections = new ArrayList<PolicyChains.Selection>();
+    private List<PolicyChainBuilder.SelectingPolicy> selections(PolicyPodAttributes pod) {
+        var selections = new ArrayList<PolicyChainBuilder.SelectingPolicy>();
         policiesBySubject.forEachCandidate(
                 pod.namespace(),
                 pod.labels(),
                 (_, policy) -> {
                     var match = matcher.match(policy.subject(), pod);
-                    if (match != Certainty.NO) {
-                        selections.add(new PolicyChains.Selection(policy, match == Certainty.YES));
+                    if (match != TriStateMatch.NO) {
+                        selections.add(
+                                new PolicyChainBuilder.SelectingPolicy(
+                                        policy, match == TriStateMatch.YES));
                     }
                 });
-        selections.sort(Comparator.comparing(PolicyChains.Selection::policy, NetworkPolicy.ORDER));
+        selections.sort(
+                Comparator.comparing(
+                        PolicyChainBuilder.SelectingPolicy::policy, NetworkPolicy.ORDER));
         return selections;
     }
 
-    private Map<Hook, String> build(PolicyPod pod, List<PolicyChains.Selection> selections) {
+    private Map<Hook, String> build(
+            PolicyPodAttributes pod, List<PolicyChainBuilder.SelectingPolicy> selections) {
         var byHook = new EnumMap<Hook, String>(Hook.class);
         for (var hook : Hook.values()) {
             var chain = chains.build(selections, hook);
@@ -316,7 +322,10 @@ public final class PolicyCompiler {
         }
         var evaluator =
                 new PolicyEvaluator(
-                        selections.stream().map(PolicyChains.Selection::policy).toList(), matcher);
+                        selections.stream()
+                                .map(PolicyChainBuilder.SelectingPolicy::policy)
+                                .toList(),
+                        matcher);
         byHook.computeIfPresent(
                 Hook.EGRESS,
                 (_, chain) -> chains.prepend(substitutions.rules(evaluator, pod), chain));
@@ -332,7 +341,7 @@ public final class PolicyCompiler {
         }
     }
 
-    private void recordPod(IpAddress address, PolicyPod pod, int sign) {
+    private void recordPod(IpAddress address, PolicyPodAttributes pod, int sign) {
         Consumer<PolicyResource> out = element -> record(element, sign);
         sets.forEachCandidate(
                 pod.namespace(),
@@ -346,12 +355,12 @@ public final class PolicyCompiler {
         }
     }
 
-    private void allElements(String name, PolicySet set, Consumer<PolicyResource> out) {
-        if (set == PolicySet.Fixed.POD_CIDRS) {
+    private void allElements(String name, PolicySetDefinition set, Consumer<PolicyResource> out) {
+        if (set == PolicySetDefinition.Fixed.POD_CIDRS) {
             networks.cidrs().forEach(cidr -> out.accept(new CidrElement(name, cidr)));
             return;
         }
-        if (set == PolicySet.Fixed.CLAIMED) {
+        if (set == PolicySetDefinition.Fixed.CLAIMED) {
             networks.nodeAddresses().forEach(each -> out.accept(new AddressElement(name, each)));
         }
         var only = PodMatcher.onlyNamespace(set.selector());
@@ -365,8 +374,9 @@ public final class PolicyCompiler {
             return;
         }
         pods.forEach((namespace, members) -> {
-            if (!(set instanceof PolicySet.Selected(var selector, _))
-                    || matcher.matchNamespace(selector.namespaces(), namespace) != Certainty.NO) {
+            if (!(set instanceof PolicySetDefinition.SelectedPods(var selector, _))
+                    || matcher.matchNamespace(selector.namespaces(), namespace)
+                            != TriStateMatch.NO) {
                 members.forEach((address, pod) -> elements(name, set, matcher, address, pod, out));
             }
         });
@@ -375,13 +385,13 @@ public final class PolicyCompiler {
     /** Passes the elements that one pod address contributes to a set. */
     private void elements(
             String name,
-            PolicySet set,
+            PolicySetDefinition set,
             PodMatcher labels,
             IpAddress address,
-            PolicyPod pod,
+            PolicyPodAttributes pod,
             Consumer<PolicyResource> out) {
         var ports = pod.ports();
-        if (set instanceof PolicySet.NamedPorts(var named, var localOnly)) {
+        if (set instanceof PolicySetDefinition.NamedPorts(var named, var localOnly)) {
             if (ports != null && (!localOnly || localPods.containsKey(address))) {
                 for (int i = 0; i < ports.size(); i++) {
                     var port = ports.get(i);
@@ -395,12 +405,12 @@ public final class PolicyCompiler {
             return;
         }
         boolean member;
-        if (set instanceof PolicySet.Selected(var selector, var required)) {
+        if (set instanceof PolicySetDefinition.SelectedPods(var selector, var required)) {
             member = labels.match(selector, pod).compareTo(required) >= 0;
-        } else if (set == PolicySet.Fixed.CLAIMED) {
+        } else if (set == PolicySetDefinition.Fixed.CLAIMED) {
             member = networks.contains(address) && !networks.nodeAddresses().contains(address);
         } else {
-            member = set == PolicySet.Fixed.UNKNOWN_PORTS && ports == null;
+            member = set == PolicySetDefinition.Fixed.UNKNOWN_PORTS && ports == null;
         }
         if (member) {
             out.accept(new AddressElement(name, address));
@@ -408,14 +418,14 @@ public final class PolicyCompiler {
     }
 
     /** Adds created and deleted chains and sets to the current change. */
-    private final class ChangeRecorder implements PolicyChains.Listener {
+    private final class ChangeRecorder implements PolicyChainBuilder.ReferenceCountListener {
         @Override
         public void chainChanged(Chain chain, int sign) {
             record(chain, sign);
         }
 
         @Override
-        public void setChanged(String name, PolicySet set, int sign) {
+        public void setChanged(String name, PolicySetDefinition set, int sign) {
             if (sign > 0) {
                 sets.put(set.selector(), name, set);
             } else {

@@ -13,11 +13,15 @@ import org.jspecify.annotations.Nullable;
  * @param port the server's port; ignored if the protocol is null
  */
 public record PolicyConnection(
-        End client, End server, @Nullable TransportProtocol protocol, int port, Relation relation) {
+        End client,
+        End server,
+        @Nullable TransportProtocol protocol,
+        int port,
+        EndRelation relation) {
     /** Creates a connection between ends that have no special relation. */
     public PolicyConnection(
             End client, End server, @Nullable TransportProtocol protocol, int port) {
-        this(client, server, protocol, port, Relation.NONE);
+        this(client, server, protocol, port, EndRelation.NONE);
     }
 
     /**
@@ -27,10 +31,10 @@ public record PolicyConnection(
      * @param address null for a pod that has no address yet. Such a pod matches only a CIDR that
      *     covers a whole address family without exceptions.
      */
-    public record End(@Nullable PolicyPod pod, @Nullable IpAddress address) {}
+    public record End(@Nullable PolicyPodAttributes pod, @Nullable IpAddress address) {}
 
     /** A relation between the two ends that exempts a connection from some or all policies. */
-    public enum Relation {
+    public enum EndRelation {
         NONE,
         /** The pod connects to itself, directly or through a Service. */
         SAME_POD,

@@ -55,8 +55,8 @@ public final class PolicyEvaluator {
     /** Returns the verdict for the client's egress or for the server's ingress. */
     public PolicyDecision evaluate(PolicyConnection connection, Direction direction) {
         var relation = connection.relation();
-        if (relation == PolicyConnection.Relation.SAME_POD
-                || relation == PolicyConnection.Relation.FROM_OWN_NODE) {
+        if (relation == PolicyConnection.EndRelation.SAME_POD
+                || relation == PolicyConnection.EndRelation.FROM_OWN_NODE) {
             return new PolicyDecision.Exempt(relation);
         }
         var pod = (direction == Direction.EGRESS ? connection.client() : connection.server()).pod();
@@ -74,25 +74,25 @@ public final class PolicyEvaluator {
     }
 
     /** Returns a faster evaluator that is valid only for one direction of one pod. */
-    public PolicyEvaluator restrictedTo(PolicyPod pod, Direction direction) {
+    public PolicyEvaluator restrictedTo(PolicyPodAttributes pod, Direction direction) {
         return new PolicyEvaluator(selecting(pod, direction), matcher);
     }
 
     /** Returns the policies that select, or may select, a pod in one direction, in their order. */
-    public List<NetworkPolicy> selecting(PolicyPod pod, Direction direction) {
+    public List<NetworkPolicy> selecting(PolicyPodAttributes pod, Direction direction) {
         return policies.stream()
                 .filter(policy -> policy.rules().containsKey(direction))
-                .filter(policy -> matcher.match(policy.subject(), pod) != Certainty.NO)
+                .filter(policy -> matcher.match(policy.subject(), pod) != TriStateMatch.NO)
                 .toList();
     }
 
-    private List<NetworkPolicy> selecting(Tier tier, PolicyPod pod, Direction direction) {
+    private List<NetworkPolicy> selecting(Tier tier, PolicyPodAttributes pod, Direction direction) {
         return selecting(pod, direction).stream().filter(policy -> policy.tier() == tier).toList();
     }
 
     /** Returns the verdict of the Admin or Baseline tier, or null if the next tier decides. */
     private @Nullable PolicyDecision orderedTier(
-            Tier tier, PolicyPod pod, PolicyConnection connection, Direction direction) {
+            Tier tier, PolicyPodAttributes pod, PolicyConnection connection, Direction direction) {
         boolean mayHavePassed = false;
         for (var policy : selecting(tier, pod, direction)) {
             var selected = matcher.match(policy.subject(), pod);
@@ -103,17 +103,17 @@ public final class PolicyEvaluator {
                     return new PolicyDecision.ByRule(false, policy, index, rule, true);
                 }
                 var match = selected.and(match(rule, connection, direction));
-                if (rule.action() == Action.DENY && match != Certainty.NO) {
-                    boolean assumed = match == Certainty.MAYBE || mayHavePassed;
+                if (rule.action() == Action.DENY && match != TriStateMatch.NO) {
+                    boolean assumed = match == TriStateMatch.MAYBE || mayHavePassed;
                     return new PolicyDecision.ByRule(false, policy, index, rule, assumed);
                 }
-                if (match == Certainty.YES) {
+                if (match == TriStateMatch.YES) {
                     // After a Pass rule that may have matched, the next tier must agree as well.
                     return rule.action() == Action.PASS || mayHavePassed
                             ? null
                             : new PolicyDecision.ByRule(true, policy, index, rule, false);
                 }
-                mayHavePassed |= rule.action() == Action.PASS && match == Certainty.MAYBE;
+                mayHavePassed |= rule.action() == Action.PASS && match == TriStateMatch.MAYBE;
             }
         }
         return null;
@@ -121,18 +121,18 @@ public final class PolicyEvaluator {
 
     /** Returns the verdict of the NetworkPolicies, or null if they do not isolate the pod. */
     private @Nullable PolicyDecision namespaceTier(
-            PolicyPod pod, PolicyConnection connection, Direction direction) {
+            PolicyPodAttributes pod, PolicyConnection connection, Direction direction) {
         var isolating = selecting(Tier.NAMESPACE, pod, direction);
-        var isolated = Certainty.NO;
+        var isolated = TriStateMatch.NO;
         for (var policy : isolating) {
             isolated = isolated.or(matcher.match(policy.subject(), pod));
         }
-        if (connection.relation() == PolicyConnection.Relation.TO_OWN_NODE) {
-            return isolated == Certainty.YES
+        if (connection.relation() == PolicyConnection.EndRelation.TO_OWN_NODE) {
+            return isolated == TriStateMatch.YES
                     ? new PolicyDecision.Exempt(connection.relation())
                     : null;
         }
-        boolean assumed = isolated == Certainty.MAYBE;
+        boolean assumed = isolated == TriStateMatch.MAYBE;
         for (var policy : isolating) {
             var rules = policy.rules().getOrDefault(direction, List.of());
             for (int index = 0; index < rules.size(); index++) {
@@ -140,10 +140,10 @@ public final class PolicyEvaluator {
                 var match =
                         matcher.match(policy.subject(), pod)
                                 .and(match(rule, connection, direction));
-                if (match == Certainty.YES) {
+                if (match == TriStateMatch.YES) {
                     return new PolicyDecision.ByRule(true, policy, index, rule, false);
                 }
-                assumed |= match == Certainty.MAYBE;
+                assumed |= match == TriStateMatch.MAYBE;
             }
         }
         return isolating.isEmpty() ? null : new PolicyDecision.Isolated(isolating, assumed);
@@ -155,42 +155,42 @@ public final class PolicyEvaluator {
                 && rule.peers().stream().anyMatch(Peer.Unsupported.class::isInstance);
     }
 
-    private Certainty match(Rule rule, PolicyConnection connection, Direction direction) {
+    private TriStateMatch match(Rule rule, PolicyConnection connection, Direction direction) {
         var other = direction == Direction.EGRESS ? connection.server() : connection.client();
-        var peers = Certainty.of(rule.peers().isEmpty());
+        var peers = TriStateMatch.of(rule.peers().isEmpty());
         for (var peer : rule.peers()) {
             peers = peers.or(matchPeer(peer, other));
         }
-        var ports = Certainty.of(rule.ports().isEmpty());
+        var ports = TriStateMatch.of(rule.ports().isEmpty());
         for (var port : rule.ports()) {
             ports = ports.or(matchPort(port, connection));
         }
         return peers.and(ports);
     }
 
-    private Certainty matchPeer(Peer peer, PolicyConnection.End end) {
+    private TriStateMatch matchPeer(Peer peer, PolicyConnection.End end) {
         var pod = end.pod();
         var address = end.address();
         return switch (peer) {
             case Peer.Pods(var selector) ->
-                    pod == null ? Certainty.NO : matcher.match(selector, pod);
+                    pod == null ? TriStateMatch.NO : matcher.match(selector, pod);
             case Peer.Network(var cidr, var except) ->
-                    Certainty.of(
+                    TriStateMatch.of(
                             address == null
                                     ? cidr.length() == 0 && except.isEmpty()
                                     : cidr.contains(address)
                                             && except.stream()
                                                     .noneMatch(each -> each.contains(address)));
-            case Peer.Unsupported _ -> Certainty.NO;
+            case Peer.Unsupported _ -> TriStateMatch.NO;
         };
     }
 
-    private static Certainty matchPort(Port port, PolicyConnection connection) {
+    private static TriStateMatch matchPort(Port port, PolicyConnection connection) {
         var protocol = connection.protocol();
         int number = connection.port();
         return switch (port) {
             case Port.Range range ->
-                    Certainty.of(
+                    TriStateMatch.of(
                             range.protocol() == protocol
                                     && range.first() <= number
                                     && number <= range.last());
@@ -199,12 +199,12 @@ public final class PolicyEvaluator {
                 if (server == null
                         || protocol == null
                         || (named.protocol() != null && named.protocol() != protocol)) {
-                    yield Certainty.NO;
+                    yield TriStateMatch.NO;
                 }
                 var declared = server.ports();
                 yield declared == null
-                        ? Certainty.MAYBE
-                        : Certainty.of(
+                        ? TriStateMatch.MAYBE
+                        : TriStateMatch.of(
                                 declared.contains(
                                         new PodIdentity.NamedPort(named.name(), protocol, number)));
             }

@@ -29,7 +29,7 @@ public record PolicyInputs(
         TrustedPolicies policies,
         List<PodAttachment> attachments,
         List<RunningPod> runningPods,
-        AddressSubstitutions substitutions) {
+        GatewayAddressSubstitutions substitutions) {
     public PolicyInputs {
         attachments = List.copyOf(attachments);
         runningPods = List.copyOf(runningPods);
@@ -51,7 +51,7 @@ public record PolicyInputs(
                 policies,
                 attachments,
                 runningPods,
-                AddressSubstitutions.NONE);
+                GatewayAddressSubstitutions.NONE);
     }
 
     /**

@@ -24,7 +24,8 @@ public sealed interface PolicyResource {
      *
      * @param mac the only source MAC address of the port; if empty, its first frame determines it
      */
-    record OpenPort(String hostInterface, IpAddress address, Bytes mac) implements PolicyResource {}
+    record AllowedBridgePort(String hostInterface, IpAddress address, Bytes mac)
+            implements PolicyResource {}
 
     /** Assigns a chain to the connections of a local pod address. */
     record PodChain(IpAddress address, Hook hook, String chain) implements PolicyResource {}
@@ -57,7 +58,7 @@ public sealed interface PolicyResource {
     }
 
     /** One end of a connection. */
-    enum Side {
+    enum ConnectionSide {
         CLIENT,
         SERVER
     }
@@ -72,16 +73,16 @@ public sealed interface PolicyResource {
     /** A condition on a connection. */
     sealed interface Match {
         /** Tests whether an address is, or is not, an {@link AddressElement} of a set. */
-        record Address(Side side, String set, boolean negated) implements Match {}
+        record Address(ConnectionSide side, String set, boolean negated) implements Match {}
 
         /** Tests whether an address is in a {@link CidrElement} of a set. */
-        record CidrSet(Side side, String set) implements Match {}
+        record CidrSet(ConnectionSide side, String set) implements Match {}
 
         /** Tests whether an address is in one of several CIDRs, which do not overlap. */
-        record Cidrs(Side side, List<Cidr> cidrs) implements Match {}
+        record Cidrs(ConnectionSide side, List<Cidr> cidrs) implements Match {}
 
         /** Tests whether this node has translated the destination of the connection. */
-        record Translated() implements Match {}
+        record DestinationTranslated() implements Match {}
 
         /** Tests the protocol and the server's port, from first to last inclusive. */
         record PortRange(TransportProtocol protocol, int first, int last) implements Match {}

@@ -56,8 +56,8 @@ public final class ClusterSetServicePlanner {
                         derived.withFrontend(derived.clusterIps(), ports),
                         service.affinitySeconds(),
                         nearness.isEmpty()
-                                ? ServiceSpec.Distribution.EVEN
-                                : ServiceSpec.Distribution.NEAREST,
+                                ? ServiceSpec.TrafficDistribution.EVEN
+                                : ServiceSpec.TrafficDistribution.NEAREST,
                         nearness,
                         service.internalLocal());
         return new ServicePlanner(

@@ -67,7 +67,7 @@ public record DnsFallbackPlan(
     }
 
     /** Computes the plan of a node whose pods reach its DNS server on the given path. */
-    public static DnsFallbackPlan of(ServiceDnsSnapshot facts, Mode mode, PodDnsPath path) {
+    public static DnsFallbackPlan of(ServiceDnsSnapshot facts, Mode mode, PodDnsAddresses path) {
         var own = grant(facts, facts.plan().self());
         if (own == null || mode == Mode.OFF) {
             return NONE;
@@ -106,8 +106,8 @@ public record DnsFallbackPlan(
         return Stream.concat(sitePeers, connectors)
                 .filter(node -> podPeer(facts, node) != null)
                 .filter(node ->
-                        facts.links().getOrDefault(node, PeerLink.STABLE).state()
-                                != PeerLink.State.DOWN)
+                        facts.links().getOrDefault(node, DampedPeerState.STABLE).state()
+                                != DampedPeerState.State.DOWN)
                 .flatMap(node -> Stream.ofNullable(grant(facts, node)))
                 .flatMap(grant -> gateways(facts, grant).stream())
                 .toList();

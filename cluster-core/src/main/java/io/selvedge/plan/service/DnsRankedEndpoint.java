@@ -3,7 +3,7 @@
 package io.selvedge.plan.service;
 
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.ServiceSpec.Condition;
+import io.selvedge.model.ServiceSpec.EndpointCondition;
 import io.selvedge.model.ServiceSpec.TopologyLevel;
 import io.selvedge.plan.service.EndpointSelector.Verdict;
 import java.util.Comparator;
@@ -83,8 +83,8 @@ public record DnsRankedEndpoint(
         if (candidate.isGone()) {
             return Verdict.STALE;
         }
-        if (condition != Condition.READY && !spec.options().publishNotReady()) {
-            return condition == Condition.DRAINING ? Verdict.DRAINING : Verdict.UNREADY;
+        if (condition != EndpointCondition.READY && !spec.options().publishNotReady()) {
+            return condition == EndpointCondition.DRAINING ? Verdict.DRAINING : Verdict.UNREADY;
         }
         var route = locality.route(candidate);
         return route.reach() == EndpointLocality.Reachability.NONE

@@ -3,9 +3,9 @@
 package io.selvedge.plan.service;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.ServiceSpec.Condition;
+import io.selvedge.model.ServiceSpec.EndpointCondition;
 import io.selvedge.model.ServiceSpec.EndpointFlag;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.service.GlobalService;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 public record EndpointCandidate(
         ServiceSpec.Pod pod,
         IpAddress address,
-        LocalPods.@Nullable Entry claim,
+        LocalServicePods.@Nullable Entry claim,
         boolean lastResort,
         GlobalService.@Nullable Exporter exporter) {
 
@@ -38,7 +38,7 @@ public record EndpointCandidate(
     public EndpointCandidate(
             ServiceSpec.Pod pod,
             IpAddress address,
-            LocalPods.@Nullable Entry claim,
+            LocalServicePods.@Nullable Entry claim,
             boolean lastResort) {
         this(pod, address, claim, lastResort, null);
     }
@@ -57,7 +57,7 @@ public record EndpointCandidate(
     }
 
     public boolean isGone() {
-        return claim != null && claim.claim() == LocalPods.Claim.GONE;
+        return claim != null && claim.claim() == LocalServicePods.ReportedState.GONE;
     }
 
     /**
@@ -66,13 +66,13 @@ public record EndpointCandidate(
      */
     static List<EndpointCandidate> of(
             ServiceSpec spec,
-            Map<Subject, List<LocalPods.Entry>> claims,
+            Map<Subject, List<LocalServicePods.Entry>> claims,
             EndpointLocality locality) {
         var all = new ArrayList<EndpointCandidate>();
         for (var pod : spec.pods()) {
             var reported =
                     pod.node() == null
-                            ? List.<LocalPods.Entry>of()
+                            ? List.<LocalServicePods.Entry>of()
                             : claims.getOrDefault(pod.node(), List.of());
             var own = reported.stream().filter(entry -> matches(pod, entry, locality)).toList();
             if (own.isEmpty() && pod.address() != null) {
@@ -82,7 +82,7 @@ public record EndpointCandidate(
         }
         claims.forEach((node, reported) -> {
             for (var entry : reported) {
-                if (entry.claim() != LocalPods.Claim.READY) {
+                if (entry.claim() != LocalServicePods.ReportedState.READY) {
                     continue;
                 }
                 var sameName =
@@ -106,11 +106,11 @@ public record EndpointCandidate(
      * CIDRs, so it reports a failed host-network pod under its gateway address.
      */
     private static boolean matches(
-            ServiceSpec.Pod pod, LocalPods.Entry entry, EndpointLocality locality) {
+            ServiceSpec.Pod pod, LocalServicePods.Entry entry, EndpointLocality locality) {
         return pod.name().equals(entry.pod())
                 && (pod.address() == null
                         || pod.address().equals(entry.address())
-                        || (entry.claim() == LocalPods.Claim.UNREADY
+                        || (entry.claim() == LocalServicePods.ReportedState.UNREADY
                                 && locality.isGatewayOf(pod.node(), entry.address())));
     }
 
@@ -132,12 +132,12 @@ public record EndpointCandidate(
     }
 
     /** Returns the condition of a pod that serves. A node cannot undo the deletion of a pod. */
-    private static Condition servingCondition(ServiceSpec.PodAttributes attributes) {
-        return attributes.terminating() ? Condition.DRAINING : Condition.READY;
+    private static EndpointCondition servingCondition(ServiceSpec.PodAttributes attributes) {
+        return attributes.terminating() ? EndpointCondition.DRAINING : EndpointCondition.READY;
     }
 
     private static EndpointCandidate corrected(
-            ServiceSpec.Pod pod, LocalPods.Entry entry, EndpointLocality locality) {
+            ServiceSpec.Pod pod, LocalServicePods.Entry entry, EndpointLocality locality) {
         var address = Objects.requireNonNullElse(pod.address(), entry.address());
         var listed =
                 listed(
@@ -149,15 +149,16 @@ public record EndpointCandidate(
                 switch (entry.claim()) {
                     case RUNNING -> attributes.condition();
                     case READY -> servingCondition(attributes);
-                    case UNREADY, GONE -> Condition.UNREADY;
+                    case UNREADY, GONE -> EndpointCondition.UNREADY;
                 };
         boolean differs =
-                condition != attributes.condition() || entry.claim() == LocalPods.Claim.GONE;
+                condition != attributes.condition()
+                        || entry.claim() == LocalServicePods.ReportedState.GONE;
         return new EndpointCandidate(
                 listed.pod().withAttributes(attributes.withCondition(condition)),
                 address,
                 differs ? entry : null,
-                listed.lastResort() && entry.claim() == LocalPods.Claim.RUNNING);
+                listed.lastResort() && entry.claim() == LocalServicePods.ReportedState.RUNNING);
     }
 
     /**
@@ -181,7 +182,10 @@ public record EndpointCandidate(
      * same name.
      */
     private static EndpointCandidate added(
-            ServiceSpec spec, Subject node, LocalPods.Entry entry, EndpointLocality locality) {
+            ServiceSpec spec,
+            Subject node,
+            LocalServicePods.Entry entry,
+            EndpointLocality locality) {
         var grant =
                 Objects.requireNonNull(
                         locality.grant(node), "the node that reports the pod has no grant");
@@ -199,7 +203,7 @@ public record EndpointCandidate(
                                 .anyMatch(pod -> !pod.attributes().forZones().isEmpty());
         var attributes =
                 new ServiceSpec.PodAttributes(
-                        entry.listed() ? servingCondition(template) : Condition.READY,
+                        entry.listed() ? servingCondition(template) : EndpointCondition.READY,
                         grant.zone(),
                         template.hostname(),
                         forNodes ? List.of(grant.name()) : List.of(),

@@ -33,21 +33,21 @@ public final class EndpointLocality {
     private final Plan plan;
     private final NodeGrant own;
     private final ServiceRulesNodeConfig baseConfig;
-    private final Map<Subject, PeerLink> links;
+    private final Map<Subject, DampedPeerState> links;
     private final PersistentSortedSet<Cidr> reachablePrefixes;
     private final @Nullable Subject connector;
-    private final RemoteEndpointAccess remote;
+    private final ReachableRemoteEndpoints remote;
 
     private EndpointLocality(
             View view,
             Plan plan,
             NodeGrant own,
             ServiceRulesNodeConfig baseConfig,
-            Map<Subject, PeerLink> links,
+            Map<Subject, DampedPeerState> links,
             PersistentSortedSet<Cidr> reachablePrefixes,
             TrustedExports exports) {
         this.view = view;
-        this.remote = new RemoteEndpointAccess(view, plan, own, links, exports);
+        this.remote = new ReachableRemoteEndpoints(view, plan, own, links, exports);
         this.plan = plan;
         this.own = own;
         this.baseConfig = baseConfig;
@@ -80,7 +80,7 @@ public final class EndpointLocality {
      * @param to the destination address for packets; for a host that is reached through a tunnel,
      *     the gateway address of its pod CIDR
      */
-    record Route(Reachability reach, IpAddress to, PeerLink link) {}
+    record Route(Reachability reach, IpAddress to, DampedPeerState link) {}
 
     /**
      * Returns the snapshot for a view and plan, or null if Selvedge does not proxy Services on this
@@ -94,7 +94,7 @@ public final class EndpointLocality {
     public static @Nullable EndpointLocality of(
             View view,
             Plan plan,
-            Map<Subject, PeerLink> links,
+            Map<Subject, DampedPeerState> links,
             @Nullable EndpointLocality previous) {
         var grant = view.grant(plan.self());
         var baseConfig =
@@ -138,7 +138,7 @@ public final class EndpointLocality {
     static @Nullable EndpointLocality forDns(
             View view,
             Plan plan,
-            Map<Subject, PeerLink> links,
+            Map<Subject, DampedPeerState> links,
             @Nullable EndpointLocality previous) {
         var grant = view.grant(plan.self());
         return grant == null || !plan.cni().isEmpty()
@@ -233,7 +233,7 @@ public final class EndpointLocality {
         }
         var grant = grant(node);
         return grant != null
-                && link(node).state() != PeerLink.State.DOWN
+                && link(node).state() != DampedPeerState.State.DOWN
                 && (isProbed(node)
                         || (grant.isEdge() && route(node, address).reach() == Reachability.TUNNEL));
     }
@@ -255,12 +255,12 @@ public final class EndpointLocality {
         var direct = route(self().equals(node) ? node : null, address);
         return direct.reach() != Reachability.UNDERLAY || shares(TopologyLevel.SITE, node, "")
                 ? direct
-                : new Route(Reachability.NONE, address, PeerLink.STABLE);
+                : new Route(Reachability.NONE, address, DampedPeerState.STABLE);
     }
 
     Route route(@Nullable Subject node, IpAddress address) {
         if (isOwnPod(address)) {
-            return new Route(Reachability.LOCAL, address, PeerLink.STABLE);
+            return new Route(Reachability.LOCAL, address, DampedPeerState.STABLE);
         }
         if (isReachable(address) || baseConfig.pods().isEmpty()) {
             return new Route(
@@ -269,10 +269,10 @@ public final class EndpointLocality {
                     link(node != null ? node : view.podCidrOwner(address.asCidr())));
         }
         if (isOverlayAddress(address) || !address.isRoutable()) {
-            return new Route(Reachability.NONE, address, PeerLink.STABLE);
+            return new Route(Reachability.NONE, address, DampedPeerState.STABLE);
         }
         if (self().equals(node)) {
-            return new Route(Reachability.LOCAL, address, PeerLink.STABLE);
+            return new Route(Reachability.LOCAL, address, DampedPeerState.STABLE);
         }
         var gateway = gateway(node, address);
         // Never contact a remote node's address outside a tunnel: an unrelated host on the local
@@ -281,7 +281,7 @@ public final class EndpointLocality {
                 ? new Route(
                         node == null ? Reachability.UNDERLAY : Reachability.NONE,
                         address,
-                        PeerLink.STABLE)
+                        DampedPeerState.STABLE)
                 : new Route(Reachability.TUNNEL, gateway, link(node));
     }
 
@@ -354,13 +354,16 @@ public final class EndpointLocality {
      * Returns the link used to reach a node, which is the link to the connector if the node is not
      * a peer. The distance is the larger of the values that the two ends report.
      */
-    PeerLink link(@Nullable Subject node) {
+    DampedPeerState link(@Nullable Subject node) {
         var nextHop = node != null && plan.peers().containsKey(node) ? node : connector;
-        var link = nextHop == null ? PeerLink.STABLE : links.getOrDefault(nextHop, PeerLink.STABLE);
+        var link =
+                nextHop == null
+                        ? DampedPeerState.STABLE
+                        : links.getOrDefault(nextHop, DampedPeerState.STABLE);
         int reported =
                 nextHop == null ? 0 : view.latencies(nextHop).distances().getOrDefault(self(), 0);
         return reported > link.distance()
-                ? new PeerLink(link.state(), reported, link.since())
+                ? new DampedPeerState(link.state(), reported, link.since())
                 : link;
     }
 
@@ -423,7 +426,7 @@ public final class EndpointLocality {
 
     private void addChangedLinks(EndpointLocality other, Set<Subject> changed) {
         links.forEach((peer, link) -> {
-            if (!link.equals(other.links.getOrDefault(peer, PeerLink.STABLE))) {
+            if (!link.equals(other.links.getOrDefault(peer, DampedPeerState.STABLE))) {
                 changed.add(peer);
             }
         });

@@ -6,7 +6,7 @@ import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.ServiceSpec.Condition;
+import io.selvedge.model.ServiceSpec.EndpointCondition;
 import io.selvedge.model.ServiceSpec.EndpointFlag;
 import io.selvedge.model.ServiceSpec.Pod;
 import java.util.Collections;
@@ -58,7 +58,7 @@ public final class EndpointOutageTracker {
 
     private final Map<PublishedPod, Pod> published = new HashMap<>();
     private PersistentSortedMap<String, ServiceIntent> previous = PersistentSortedMap.empty();
-    private Map<Endpoint, State> unready = Map.of();
+    private Map<Endpoint, KubeletReport> unready = Map.of();
     private Set<String> failedPods = Set.of();
     private long due = Long.MAX_VALUE;
 
@@ -77,7 +77,7 @@ public final class EndpointOutageTracker {
         POD_FAILED
     }
 
-    private record State(Cause cause, long since) {}
+    private record KubeletReport(Cause cause, long since) {}
 
     /**
      * Continues from a service record that was published before this process started. Must be
@@ -106,7 +106,7 @@ public final class EndpointOutageTracker {
     public SortedMap<String, ServiceIntent> next(
             SortedMap<String, ServiceIntent> services, Set<String> unknownNodes, long millis) {
         due = Long.MAX_VALUE;
-        var round = new Round(unknownNodes, millis);
+        var round = new EvaluationPass(unknownNodes, millis);
         var listed = PersistentSortedMap.copyOf(services);
         var affected = new TreeSet<>(listed.changedKeys(previous));
         unready.keySet().forEach(endpoint -> affected.add(endpoint.service()));
@@ -127,7 +127,7 @@ public final class EndpointOutageTracker {
 
     /** Returns whether the pod is not ready. Kubernetes never marks other kinds of endpoint. */
     private static boolean isUnreadyPod(Pod pod) {
-        return pod.attributes().condition() == Condition.UNREADY && !pod.name().isEmpty();
+        return pod.attributes().condition() == EndpointCondition.UNREADY && !pod.name().isEmpty();
     }
 
     private static boolean isV6(Pod pod) {
@@ -135,13 +135,13 @@ public final class EndpointOutageTracker {
     }
 
     /** One pass over the services that have changed or have pods that are not ready. */
-    private final class Round {
-        private final Map<Endpoint, State> states = new HashMap<>();
+    private final class EvaluationPass {
+        private final Map<Endpoint, KubeletReport> states = new HashMap<>();
         private final Set<String> failed = new HashSet<>();
         private final Set<String> unknownNodes;
         private final long millis;
 
-        Round(Set<String> unknownNodes, long millis) {
+        EvaluationPass(Set<String> unknownNodes, long millis) {
             this.unknownNodes = unknownNodes;
             this.millis = millis;
         }
@@ -177,14 +177,15 @@ public final class EndpointOutageTracker {
                     advance(
                             before != null
                                     ? before
-                                    : new State(cause(endpoint, podId, pod), millis),
+                                    : new KubeletReport(cause(endpoint, podId, pod), millis),
                             unknownNodes.contains(node));
             states.put(endpoint, state);
             var attributes = pod.attributes();
             return switch (state.cause()) {
                 case UNDECIDED ->
                         !attributes.terminating() && isBefore(state.since() + WATCH_SKEW_MILLIS)
-                                ? pod.withAttributes(attributes.withCondition(Condition.READY))
+                                ? pod.withAttributes(
+                                        attributes.withCondition(EndpointCondition.READY))
                                 : pod;
                 case NODE_UNKNOWN ->
                         pod.withAttributes(attributes.withFlag(EndpointFlag.NODE_UNKNOWN));
@@ -225,7 +226,7 @@ public final class EndpointOutageTracker {
                         ? Cause.NODE_UNKNOWN
                         : Cause.POD_FAILED;
             }
-            if (last.attributes().condition() != Condition.UNREADY) {
+            if (last.attributes().condition() != EndpointCondition.UNREADY) {
                 return Cause.UNDECIDED;
             }
             return last.attributes().unreadyByOutage() ? Cause.NODE_UNKNOWN : Cause.POD_FAILED;
@@ -235,19 +236,21 @@ public final class EndpointOutageTracker {
          * Returns the next state of an endpoint. A state expires only in a round in which the Node
          * is not Unknown, so a delayed round cannot turn an outage into a failure.
          */
-        private State advance(State state, boolean nodeUnknown) {
+        private KubeletReport advance(KubeletReport state, boolean nodeUnknown) {
             if (state.cause() == Cause.POD_FAILED) {
                 return state;
             }
             if (nodeUnknown) {
-                return new State(Cause.NODE_UNKNOWN, millis);
+                return new KubeletReport(Cause.NODE_UNKNOWN, millis);
             }
             var next =
                     state.cause() == Cause.NODE_UNKNOWN
-                            ? new State(Cause.NODE_RETURNED, millis)
+                            ? new KubeletReport(Cause.NODE_RETURNED, millis)
                             : state;
             long limit = next.cause() == Cause.UNDECIDED ? ATTRIBUTION_MILLIS : RELAPSE_MILLIS;
-            return isBefore(next.since() + limit) ? next : new State(Cause.POD_FAILED, millis);
+            return isBefore(next.since() + limit)
+                    ? next
+                    : new KubeletReport(Cause.POD_FAILED, millis);
         }
 
         /** Returns whether a deadline is still ahead. If so, the next round is due by then. */

@@ -4,9 +4,9 @@ package io.selvedge.plan.service;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.ServiceSpec.Condition;
-import io.selvedge.model.ServiceSpec.Distribution;
+import io.selvedge.model.ServiceSpec.EndpointCondition;
 import io.selvedge.model.ServiceSpec.TopologyLevel;
+import io.selvedge.model.ServiceSpec.TrafficDistribution;
 import io.selvedge.plan.service.EndpointLocality.Reachability;
 import io.selvedge.replication.service.GlobalService;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ public final class EndpointSelector {
     private final EndpointLocality locality;
     private final List<Evaluation> evaluations = new ArrayList<>();
     private final List<Evaluation> remaining = new ArrayList<>();
-    private Rule rule = Rule.ALL;
+    private SelectionRule rule = SelectionRule.ALL;
 
     /**
      * The outcome of endpoint selection: {@code CHOSEN}, or the reason why the endpoint receives no
@@ -61,7 +61,7 @@ public final class EndpointSelector {
     }
 
     /** The traffic policy, topology hint or topology level that determined the selection. */
-    public enum Rule {
+    public enum SelectionRule {
         LOCAL_POLICY,
         NODE_HINTS,
         ZONE_HINTS,
@@ -87,7 +87,7 @@ public final class EndpointSelector {
             EndpointCandidate candidate,
             Reachability reach,
             IpAddress to,
-            PeerLink link,
+            DampedPeerState link,
             Verdict verdict) {
         private ServiceSpec.PodAttributes attributes() {
             return candidate.pod().attributes();
@@ -114,7 +114,9 @@ public final class EndpointSelector {
         }
         var ready = remaining.stream().filter(each -> isReady(each) && !isRemote(each)).toList();
         require(each -> !each.candidate().isGone(), Verdict.STALE);
-        require(each -> each.attributes().condition() != Condition.UNREADY, Verdict.UNREADY);
+        require(
+                each -> each.attributes().condition() != EndpointCondition.UNREADY,
+                Verdict.UNREADY);
         require(each -> each.reach() != Reachability.NONE, Verdict.NOT_ALLOWED);
         // A global Service applies its traffic policy only in the own cluster, unlike a
         // ServiceImport.
@@ -125,15 +127,15 @@ public final class EndpointSelector {
                                 || (isRemote(each) && export == null)
                                 || each.reach() == Reachability.LOCAL,
                 Verdict.NOT_LOCAL);
-        boolean nearest = spec.distribution() == Distribution.NEAREST && !local;
+        boolean nearest = spec.distribution() == TrafficDistribution.NEAREST && !local;
         require(
                 each ->
                         !nearest
                                 || isRemote(each)
                                 || levels().stream().anyMatch(level -> shares(level, each)),
                 Verdict.NOT_NEAREST);
-        require(each -> each.link().state() != PeerLink.State.DOWN, Verdict.DOWN);
-        prefer(each -> each.link().state() != PeerLink.State.INTERRUPTED, Verdict.DOWN);
+        require(each -> each.link().state() != DampedPeerState.State.DOWN, Verdict.DOWN);
+        prefer(each -> each.link().state() != DampedPeerState.State.INTERRUPTED, Verdict.DOWN);
         prefer(EndpointSelector::isReady, Verdict.DRAINING);
         prefer(each -> !each.candidate().lastResort(), Verdict.UNCONFIRMED);
         var proximity =
@@ -141,18 +143,18 @@ public final class EndpointSelector {
                         ? GlobalService.Proximity.CLUSTER
                         : preferNearestClusters();
         prefer(each -> each.reach() != Reachability.UNDERLAY, Verdict.UNENCRYPTED);
-        prefer(each -> each.link().state() == PeerLink.State.STABLE, Verdict.FLAPPING);
+        prefer(each -> each.link().state() == DampedPeerState.State.STABLE, Verdict.FLAPPING);
         if (proximity != GlobalService.Proximity.CLUSTER) {
             rule =
                     switch (proximity) {
-                        case ZONE -> Rule.CLUSTER_ZONE;
-                        case REGION -> Rule.CLUSTER_REGION;
-                        case CLUSTER, ALL -> Rule.ALL_CLUSTERS;
+                        case ZONE -> SelectionRule.CLUSTER_ZONE;
+                        case REGION -> SelectionRule.CLUSTER_REGION;
+                        case CLUSTER, ALL -> SelectionRule.ALL_CLUSTERS;
                     };
         } else if (remaining.stream().anyMatch(EndpointSelector::isRemote)) {
-            rule = Rule.CLUSTER_SET;
+            rule = SelectionRule.CLUSTER_SET;
         } else if (local) {
-            rule = Rule.LOCAL_POLICY;
+            rule = SelectionRule.LOCAL_POLICY;
         } else if (nearest) {
             preferNearest();
         } else if (remaining.stream().allMatch(EndpointSelector::isReady)) {
@@ -161,7 +163,7 @@ public final class EndpointSelector {
         evaluations.addAll(0, remaining);
     }
 
-    public Rule rule() {
+    public SelectionRule rule() {
         return rule;
     }
 
@@ -193,7 +195,7 @@ public final class EndpointSelector {
         preferLowLatency();
         for (var level : levels()) {
             if (prefer(each -> shares(level, each), Verdict.NOT_NEAREST)) {
-                rule = Rule.valueOf(level.name());
+                rule = SelectionRule.valueOf(level.name());
                 return;
             }
         }
@@ -208,12 +210,12 @@ public final class EndpointSelector {
                 && prefer(
                         each -> each.attributes().forNodes().contains(locality.own().name()),
                         Verdict.NOT_NEAREST)) {
-            rule = Rule.NODE_HINTS;
+            rule = SelectionRule.NODE_HINTS;
         } else if (ready.stream().noneMatch(each -> each.attributes().forZones().isEmpty())
                 && prefer(
                         each -> each.attributes().forZones().contains(locality.own().zone()),
                         Verdict.NOT_NEAREST)) {
-            rule = Rule.ZONE_HINTS;
+            rule = SelectionRule.ZONE_HINTS;
         }
     }
 
@@ -227,7 +229,7 @@ public final class EndpointSelector {
     }
 
     private static boolean isReady(Evaluation each) {
-        return each.attributes().condition() == Condition.READY;
+        return each.attributes().condition() == EndpointCondition.READY;
     }
 
     private boolean prefer(Predicate<Evaluation> better, Verdict otherwise) {

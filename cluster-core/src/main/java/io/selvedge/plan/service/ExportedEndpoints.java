@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
-import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.service.GlobalService.Exporter;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 record ExportedEndpoints(
         @Nullable ServiceSpec local,
-        Map<Subject, List<LocalPods.Entry>> claims,
+        Map<Subject, List<LocalServicePods.Entry>> claims,
         EndpointLocality locality) {
 
     /** Returns the local endpoints with their nodes' corrections, or the exported endpoints. */

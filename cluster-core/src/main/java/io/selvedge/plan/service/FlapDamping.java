@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
-import io.selvedge.model.HoldDown;
+import io.selvedge.model.FlapDampingPolicy;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
@@ -31,14 +31,14 @@ public final class FlapDamping {
      */
     static final long RESET_MILLIS = 120_000;
 
-    private static final HoldDown HOLD_DOWN =
-            new HoldDown(PROBATION_MILLIS, PROBATION_MAX_MILLIS, RESET_MILLIS + 1);
+    private static final FlapDampingPolicy HOLD_DOWN =
+            new FlapDampingPolicy(PROBATION_MILLIS, PROBATION_MAX_MILLIS, RESET_MILLIS + 1);
 
     private final Map<Subject, PeerState> peerStates = new HashMap<>();
     private Map<Subject, ProbeResult> probeResults = Map.of();
 
     /** The last result of {@link #at}, which is valid until {@link #linksValidUntil}. */
-    private @Nullable Map<Subject, PeerLink> links;
+    private @Nullable Map<Subject, DampedPeerState> links;
 
     private long linksValidUntil;
 
@@ -55,7 +55,7 @@ public final class FlapDamping {
      * @param probation the time for which the peer must be healthy before its link is stable again;
      *     0 if it has never failed
      */
-    private record PeerState(PathHealth health, long since, long probation, PeerLink link) {
+    private record PeerState(PathHealth health, long since, long probation, DampedPeerState link) {
         PeerState updated(ProbeResult probed, long now) {
             var next = probed.health() == PathHealth.UNKNOWN ? health : probed.health();
             long wait = probation;
@@ -65,17 +65,22 @@ public final class FlapDamping {
             var moved =
                     probed.distance() == link.distance()
                             ? link
-                            : new PeerLink(link.state(), probed.distance(), now);
+                            : new DampedPeerState(link.state(), probed.distance(), now);
             return new PeerState(next, next == health ? since : now, wait, moved);
         }
 
         PeerState at(long now) {
             var state =
                     switch (health) {
-                        case DOWN -> now < due() ? PeerLink.State.INTERRUPTED : PeerLink.State.DOWN;
-                        case DEGRADED -> PeerLink.State.FLAPPING;
+                        case DOWN ->
+                                now < due()
+                                        ? DampedPeerState.State.INTERRUPTED
+                                        : DampedPeerState.State.DOWN;
+                        case DEGRADED -> DampedPeerState.State.FLAPPING;
                         case HEALTHY, UNKNOWN ->
-                                now < due() ? PeerLink.State.FLAPPING : PeerLink.State.STABLE;
+                                now < due()
+                                        ? DampedPeerState.State.FLAPPING
+                                        : DampedPeerState.State.STABLE;
                     };
             return state == link.state()
                     ? this
@@ -83,10 +88,10 @@ public final class FlapDamping {
                             health,
                             since,
                             probation,
-                            new PeerLink(
+                            new DampedPeerState(
                                     state,
                                     link.distance(),
-                                    state == PeerLink.State.DOWN ? since : now));
+                                    state == DampedPeerState.State.DOWN ? since : now));
         }
 
         long due() {
@@ -112,15 +117,16 @@ public final class FlapDamping {
                         peerStates
                                 .getOrDefault(
                                         peer,
-                                        new PeerState(PathHealth.UNKNOWN, now, 0, PeerLink.STABLE))
+                                        new PeerState(
+                                                PathHealth.UNKNOWN, now, 0, DampedPeerState.STABLE))
                                 .updated(probed, now)));
     }
 
     /** Returns the damped state of the link to each peer, as the same map until one can change. */
-    public Map<Subject, PeerLink> at(long now) {
+    public Map<Subject, DampedPeerState> at(long now) {
         if (links == null || now >= linksValidUntil) {
             peerStates.replaceAll((_, peerState) -> peerState.at(now));
-            var current = new HashMap<Subject, PeerLink>();
+            var current = new HashMap<Subject, DampedPeerState>();
             peerStates.forEach((peer, peerState) -> current.put(peer, peerState.link()));
             linksValidUntil = due(now);
             links = Map.copyOf(current);

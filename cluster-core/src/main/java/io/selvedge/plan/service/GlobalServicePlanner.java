@@ -61,7 +61,7 @@ public final class GlobalServicePlanner {
     static ServiceSpec derivedSpec(
             ServiceSpec frontend,
             int affinitySeconds,
-            ServiceSpec.Distribution distribution,
+            ServiceSpec.TrafficDistribution distribution,
             List<ServiceSpec.TopologyLevel> nearness,
             boolean internalLocal) {
         return new ServiceSpec(

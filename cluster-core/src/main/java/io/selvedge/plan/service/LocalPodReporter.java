@@ -4,11 +4,11 @@ package io.selvedge.plan.service;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.LocalPods;
-import io.selvedge.model.LocalPods.Claim;
-import io.selvedge.model.LocalPods.Entry;
+import io.selvedge.model.LocalServicePods;
+import io.selvedge.model.LocalServicePods.Entry;
+import io.selvedge.model.LocalServicePods.ReportedState;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.ServiceSpec.Condition;
+import io.selvedge.model.ServiceSpec.EndpointCondition;
 import io.selvedge.model.ServiceSpec.EndpointFlag;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.service.RunningPod.Readiness;
@@ -72,12 +72,12 @@ public final class LocalPodReporter {
     private final Map<String, Long> appearedAt = new HashMap<>();
 
     /** The pods that the node adds to Services which have never listed them on this node. */
-    private final Set<Membership> additions = new HashSet<>();
+    private final Set<PodInService> additions = new HashSet<>();
 
     private Map<Entry, Long> seenAt = Map.of();
     private TrustedServices services = TrustedServices.NONE;
     private Set<PodIdentity> knownPods = Set.of();
-    private LocalPods reported;
+    private LocalServicePods reported;
     private boolean watching;
     private boolean cutOff;
     private long cutOffChangedAt;
@@ -86,7 +86,7 @@ public final class LocalPodReporter {
     private long due = Long.MAX_VALUE;
 
     /** A pod in a Service, both given as {@code namespace/name}. */
-    private record Membership(String service, String pod) {}
+    private record PodInService(String service, String pod) {}
 
     /** The identity and labels of a pod, which determine the Services that it belongs to. */
     private record PodIdentity(String id, Map<String, String> labels) {}
@@ -96,7 +96,7 @@ public final class LocalPodReporter {
      *
      * @param reported the report that the previous process on this node published
      */
-    public LocalPodReporter(Subject self, LocalPods reported, long now) {
+    public LocalPodReporter(Subject self, LocalServicePods reported, long now) {
         this.self = self;
         this.reported = reported;
         this.cutOffChangedAt = now;
@@ -104,8 +104,8 @@ public final class LocalPodReporter {
         for (var entry : reported.entries()) {
             var pod = namespace(entry.service()) + "/" + entry.pod();
             appearedAt.put(pod, KNOWN_TO_API);
-            if (entry.claim() == Claim.READY && !entry.listed()) {
-                additions.add(new Membership(entry.service(), pod));
+            if (entry.claim() == ReportedState.READY && !entry.listed()) {
+                additions.add(new PodInService(entry.service(), pod));
             }
         }
     }
@@ -135,7 +135,7 @@ public final class LocalPodReporter {
      * @param millis the monotonic time in milliseconds
      * @param seconds the wall-clock time in seconds, used only for display
      */
-    public LocalPods next(
+    public LocalServicePods next(
             TrustedServices now,
             List<RunningPod> running,
             Collection<Cidr> pods,
@@ -170,7 +170,7 @@ public final class LocalPodReporter {
         }
         seenAt = round.seen;
         var entries = fitting(round.entries, round.confirmed);
-        reported = new LocalPods(entries, disconnected && !entries.isEmpty());
+        reported = new LocalServicePods(entries, disconnected && !entries.isEmpty());
         return reported;
     }
 
@@ -245,7 +245,8 @@ public final class LocalPodReporter {
         for (var entry :
                 all.stream()
                         .sorted(
-                                Comparator.comparing((Entry each) -> each.claim() == Claim.RUNNING)
+                                Comparator.comparing((Entry each) ->
+                                                each.claim() == ReportedState.RUNNING)
                                         .thenComparing(confirmed::contains))
                         .toList()) {
             bytes += entry.service().length() + entry.pod().length() + ENTRY_BYTES;
@@ -301,14 +302,14 @@ public final class LocalPodReporter {
             for (var pod : listed) {
                 var id = spec.namespace() + "/" + pod.name();
                 appearedAt.put(id, KNOWN_TO_API);
-                additions.remove(new Membership(spec.id(), id));
+                additions.remove(new PodInService(spec.id(), id));
             }
             var members = running.stream().filter(pod -> pod.belongsTo(spec)).toList();
             members.forEach(pod -> evaluateRunningPod(service, listed, pod));
             for (var pod : listed) {
                 var address = pod.address();
                 if (address != null && isOwn(address) && mayServe(pod)) {
-                    addEntry(entry(service, pod.name(), address), Claim.GONE, false);
+                    addEntry(entry(service, pod.name(), address), ReportedState.GONE, false);
                 }
             }
             if (!apiIsCurrent) {
@@ -325,10 +326,11 @@ public final class LocalPodReporter {
         private void keepStoppedPods(TrustedService service) {
             for (var previous : reported.entries()) {
                 if (previous.service().equals(service.spec().id())
-                        && (previous.claim() == Claim.GONE || !isRunning(service, previous.pod()))
-                        && (previous.claim() != Claim.READY || previous.listed())) {
+                        && (previous.claim() == ReportedState.GONE
+                                || !isRunning(service, previous.pod()))
+                        && (previous.claim() != ReportedState.READY || previous.listed())) {
                     var gone = entry(service, previous.pod(), previous.address());
-                    if (addEntry(gone, Claim.GONE, false)) {
+                    if (addEntry(gone, ReportedState.GONE, false)) {
                         confirmed.add(gone);
                     }
                 }
@@ -353,14 +355,14 @@ public final class LocalPodReporter {
                         added
                                 ? claimForNewAddress(entry, readiness)
                                 : claimForListedPod(entry, sameName, readiness);
-                addEntry(entry, claim, claim == Claim.READY && !added);
+                addEntry(entry, claim, claim == ReportedState.READY && !added);
             }
             if (readiness == Readiness.UNREADY && !pods.isEmpty()) {
                 for (var each : sameName) {
                     if (own.isEmpty() && mayServe(each) && isHostNetwork(each)) {
                         var first = pods.iterator().next().base();
                         var gateway = Cidr.gatewayFor(first, pods).orElseThrow();
-                        addEntry(entry(service, pod.name(), gateway), Claim.UNREADY, false);
+                        addEntry(entry(service, pod.name(), gateway), ReportedState.UNREADY, false);
                     }
                 }
             }
@@ -372,7 +374,7 @@ public final class LocalPodReporter {
          * node, or the pod appeared while this node was out of contact.
          */
         private boolean isAddition(ServiceSpec spec, RunningPod pod) {
-            var membership = new Membership(spec.id(), pod.id());
+            var membership = new PodInService(spec.id(), pod.id());
             var elsewhere =
                     spec.pods().stream().filter(each -> each.name().equals(pod.name())).toList();
             boolean moved =
@@ -395,7 +397,7 @@ public final class LocalPodReporter {
          * @param sameName the endpoints that the Service lists for the pod on this node; empty if
          *     the API has left the pod out
          */
-        private Claim claimForListedPod(
+        private ReportedState claimForListedPod(
                 Entry entry, List<ServiceSpec.Pod> sameName, Readiness readiness) {
             var address = entry.address();
             var sameFamily =
@@ -417,42 +419,44 @@ public final class LocalPodReporter {
             if (api == null) {
                 return kubeletIsAhead || sameFamily.stream().anyMatch(Evaluation::mayServe)
                         ? claimForNewAddress(entry, readiness)
-                        : Claim.RUNNING;
+                        : ReportedState.RUNNING;
             }
             if (readiness == Readiness.UNREADY) {
-                return mayServe(api) ? Claim.UNREADY : Claim.RUNNING;
+                return mayServe(api) ? ReportedState.UNREADY : ReportedState.RUNNING;
             }
-            if (api.attributes().condition() == Condition.READY
+            if (api.attributes().condition() == EndpointCondition.READY
                     || api.attributes().has(EndpointFlag.NODE_UNKNOWN)) {
                 confirmed.add(entry);
                 // A peer may receive this report before the Service that lists the new address.
-                return !apiIsCurrent && wasReady(entry) ? Claim.READY : Claim.RUNNING;
+                return !apiIsCurrent && wasReady(entry)
+                        ? ReportedState.READY
+                        : ReportedState.RUNNING;
             }
             return kubeletIsAhead || (api.attributes().unreadyByOutage() && wasReady(entry))
-                    ? Claim.READY
-                    : Claim.RUNNING;
+                    ? ReportedState.READY
+                    : ReportedState.RUNNING;
         }
 
         /** Returns the claim for an address that the API is expected to list but does not. */
-        private Claim claimForNewAddress(Entry entry, Readiness readiness) {
+        private ReportedState claimForNewAddress(Entry entry, Readiness readiness) {
             return readiness != Readiness.UNREADY
                             && (readiness == Readiness.READY
                                     || outOfContact
                                     || wasReady(entry)
                                     || hasWaited(entry))
-                    ? Claim.READY
-                    : Claim.RUNNING;
+                    ? ReportedState.READY
+                    : ReportedState.RUNNING;
         }
 
         /** Returns whether nodes use a listed pod unless this node corrects it. */
         private static boolean mayServe(ServiceSpec.Pod pod) {
-            return pod.attributes().condition() != Condition.UNREADY
+            return pod.attributes().condition() != EndpointCondition.UNREADY
                     || pod.attributes().unreadyByOutage();
         }
 
         private boolean wasReady(Entry entry) {
             var previous = previousEntries.get(entry);
-            return previous != null && previous.claim() == Claim.READY;
+            return previous != null && previous.claim() == ReportedState.READY;
         }
 
         private boolean hasWaited(Entry entry) {
@@ -462,7 +466,7 @@ public final class LocalPodReporter {
         }
 
         /** Adds an entry and returns true, unless the pod address already has an entry. */
-        private boolean addEntry(Entry fresh, Claim claim, boolean listed) {
+        private boolean addEntry(Entry fresh, ReportedState claim, boolean listed) {
             var previous = previousEntries.get(fresh);
             var first = previous != null && previous.claim() == claim ? previous : fresh;
             return entries.add(
@@ -476,7 +480,8 @@ public final class LocalPodReporter {
         }
 
         private Entry entry(TrustedService service, String pod, IpAddress address) {
-            return new Entry(service.spec().id(), pod, address, Claim.RUNNING, seconds, false);
+            return new Entry(
+                    service.spec().id(), pod, address, ReportedState.RUNNING, seconds, false);
         }
 
         private boolean isOwn(IpAddress address) {

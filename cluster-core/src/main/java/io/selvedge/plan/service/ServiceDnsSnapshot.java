@@ -20,7 +20,7 @@ public record ServiceDnsSnapshot(
         TrustedServices services,
         View view,
         Plan plan,
-        Map<Subject, PeerLink> links,
+        Map<Subject, DampedPeerState> links,
         TrustedExports exports) {
     public ServiceDnsSnapshot {
         links = Map.copyOf(links);

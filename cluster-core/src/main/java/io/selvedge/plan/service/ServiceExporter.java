@@ -9,9 +9,9 @@ import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.plan.Plan;
-import io.selvedge.replication.service.ExportLimits;
+import io.selvedge.replication.service.ExportLimitCheck;
 import io.selvedge.replication.service.TrustedServices;
-import io.selvedge.replication.trust.TrustedCluster;
+import io.selvedge.replication.trust.TrustedMemberCluster;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -48,7 +48,7 @@ public final class ServiceExporter {
     private TrustedServices parts = TrustedServices.NONE;
     private Set<Subject> unconfirmed = Set.of();
     private @Nullable ServiceFrontendPlanner planner;
-    private @Nullable TrustedCluster cluster;
+    private @Nullable TrustedMemberCluster cluster;
 
     public ServiceExporter(long now) {
         this.graceEnd = now + STARTUP_GRACE_MILLIS;
@@ -161,7 +161,10 @@ public final class ServiceExporter {
 
     /** Returns the parts of one Service's export by name, or null if it is not exported. */
     private @Nullable Map<String, ExportedService> export(
-            String id, ServiceFrontendPlanner from, TrustedCluster own, TrustedServices previous) {
+            String id,
+            ServiceFrontendPlanner from,
+            TrustedMemberCluster own,
+            TrustedServices previous) {
         var trusted = from.services().get(id);
         rejected.remove(id);
         if (trusted == null || !ExportedService.isExported(trusted.spec())) {
@@ -169,7 +172,7 @@ public final class ServiceExporter {
         }
         var spec = trusted.spec();
         var export = ExportedService.of(spec, endpoints(spec, from, own, previous.get(id)));
-        var violation = ExportLimits.violation(export.spec(), own.admission());
+        var violation = ExportLimitCheck.violation(export.spec(), own.admission());
         if (violation != null) {
             rejected.put(id, violation);
             return null;
@@ -181,21 +184,24 @@ public final class ServiceExporter {
     }
 
     /** An endpoint at the address that other clusters use, with the state of the link to it. */
-    private record Exportable(
-            ServiceSpec.Pod pod, IpAddress address, boolean lastResort, PeerLink.State link) {
+    private record ExportableEndpoint(
+            ServiceSpec.Pod pod,
+            IpAddress address,
+            boolean lastResort,
+            DampedPeerState.State link) {
         /** Returns the endpoint's rank; lower ranks are preferred. */
         int rank() {
-            return (link == PeerLink.State.INTERRUPTED ? 8 : 0)
-                    + (pod.attributes().condition() == ServiceSpec.Condition.READY ? 0 : 4)
+            return (link == DampedPeerState.State.INTERRUPTED ? 8 : 0)
+                    + (pod.attributes().condition() == ServiceSpec.EndpointCondition.READY ? 0 : 4)
                     + (lastResort ? 2 : 0)
-                    + (link == PeerLink.State.FLAPPING ? 1 : 0);
+                    + (link == DampedPeerState.State.FLAPPING ? 1 : 0);
         }
     }
 
     private List<ServiceSpec.Pod> endpoints(
             ServiceSpec spec,
             ServiceFrontendPlanner from,
-            TrustedCluster own,
+            TrustedMemberCluster own,
             TrustedServices.@Nullable TrustedService previous) {
         var locality = from.locality();
         var shared = own.sharedPodCidrs();
@@ -205,7 +211,7 @@ public final class ServiceExporter {
                         : previous.spec().pods().stream()
                                 .map(ServiceSpec.Pod::address)
                                 .collect(Collectors.toSet());
-        var usable = new ArrayList<Exportable>();
+        var usable = new ArrayList<ExportableEndpoint>();
         for (var each : EndpointCandidate.of(spec, from.claimsOf(spec.id()), locality)) {
             var address = locality.addressForOtherClusters(each);
             var node =
@@ -214,19 +220,19 @@ public final class ServiceExporter {
                             : locality.view().podCidrOwner(each.address().asCidr());
             var link = locality.link(node).state();
             boolean serves =
-                    each.pod().attributes().condition() != ServiceSpec.Condition.UNREADY
+                    each.pod().attributes().condition() != ServiceSpec.EndpointCondition.UNREADY
                             || spec.options().publishNotReady();
             if (address != null
                     && serves
                     && !each.isGone()
-                    && link != PeerLink.State.DOWN
+                    && link != DampedPeerState.State.DOWN
                     && shared.stream().anyMatch(prefix -> prefix.contains(address))
                     && (node == null
                             || !unconfirmed.contains(node)
                             || exportedBefore == null
                             || exportedBefore.contains(address))) {
                 usable.add(
-                        new Exportable(
+                        new ExportableEndpoint(
                                 new ServiceSpec.Pod(
                                         null, each.pod().name(), address, each.pod().attributes()),
                                 address,
@@ -236,7 +242,7 @@ public final class ServiceExporter {
         }
         // Each pod of a headless Service has its own DNS name, so no pod can replace another.
         return (spec.clusterIps().isEmpty() ? usable : preferred(usable))
-                .stream().map(Exportable::pod).toList();
+                .stream().map(ExportableEndpoint::pod).toList();
     }
 
     /**
@@ -244,8 +250,8 @@ public final class ServiceExporter {
      * endpoints with the same IP family and ports. A working endpoint that is not preferred is
      * exported as draining, so that existing UDP flows to it may continue.
      */
-    private static List<Exportable> preferred(List<Exportable> usable) {
-        var kept = new ArrayList<Exportable>();
+    private static List<ExportableEndpoint> preferred(List<ExportableEndpoint> usable) {
+        var kept = new ArrayList<ExportableEndpoint>();
         var groups =
                 usable.stream()
                         .collect(
@@ -254,18 +260,20 @@ public final class ServiceExporter {
                                                 each.address().isV6(),
                                                 each.pod().attributes().targets())));
         for (var group : groups.values()) {
-            int best = group.stream().mapToInt(Exportable::rank).min().orElse(0);
+            int best = group.stream().mapToInt(ExportableEndpoint::rank).min().orElse(0);
             for (var each : group) {
                 var attributes = each.pod().attributes();
-                if (each.rank() == best || attributes.condition() != ServiceSpec.Condition.READY) {
+                if (each.rank() == best
+                        || attributes.condition() != ServiceSpec.EndpointCondition.READY) {
                     kept.add(each);
-                } else if (each.link() != PeerLink.State.INTERRUPTED) {
+                } else if (each.link() != DampedPeerState.State.INTERRUPTED) {
                     kept.add(
-                            new Exportable(
+                            new ExportableEndpoint(
                                     each.pod()
                                             .withAttributes(
                                                     attributes.withCondition(
-                                                            ServiceSpec.Condition.DRAINING)),
+                                                            ServiceSpec.EndpointCondition
+                                                                    .DRAINING)),
                                     each.address(),
                                     each.lastResort(),
                                     each.link()));

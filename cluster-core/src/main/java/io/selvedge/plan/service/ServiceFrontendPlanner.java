@@ -5,7 +5,7 @@ package io.selvedge.plan.service;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.Problem;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
@@ -44,7 +44,8 @@ public final class ServiceFrontendPlanner {
     private static final String HOST_NETWORK = "the host's network";
 
     /** The pod reports published by nodes, by Service and then by node. */
-    private final Map<String, SortedMap<Subject, List<LocalPods.Entry>>> claims = new HashMap<>();
+    private final Map<String, SortedMap<Subject, List<LocalServicePods.Entry>>> claims =
+            new HashMap<>();
 
     /**
      * The ports of local host-network backends, by Service. Several Services can use the same port.
@@ -72,7 +73,8 @@ public final class ServiceFrontendPlanner {
         locality.view()
                 .grants()
                 .keySet()
-                .forEach(node -> updateClaims(node, LocalPods.NONE, locality.view().pods(node)));
+                .forEach(node ->
+                        updateClaims(node, LocalServicePods.NONE, locality.view().pods(node)));
     }
 
     /**
@@ -175,7 +177,7 @@ public final class ServiceFrontendPlanner {
                 service.substring(0, name) + DerivedServiceNames.nearest(service.substring(name)));
     }
 
-    Map<Subject, List<LocalPods.Entry>> claimsOf(String service) {
+    Map<Subject, List<LocalServicePods.Entry>> claimsOf(String service) {
         return claims.getOrDefault(service, Collections.emptySortedMap());
     }
 
@@ -187,7 +189,8 @@ public final class ServiceFrontendPlanner {
     public SortedSet<String> claimedAt(IpAddress address) {
         var node = locality.view().podCidrOwner(address.asCidr());
         var names = new TreeSet<String>();
-        for (var entry : (node == null ? LocalPods.NONE : locality.view().pods(node)).entries()) {
+        for (var entry :
+                (node == null ? LocalServicePods.NONE : locality.view().pods(node)).entries()) {
             if (entry.address().equals(address)) {
                 names.add(entry.service());
             }
@@ -305,7 +308,9 @@ public final class ServiceFrontendPlanner {
             var before = locality.view().pods(node).entries();
             var after = newLocality.view().pods(node).entries();
             var same =
-                    moved.contains(node) ? new HashSet<LocalPods.Entry>() : new HashSet<>(before);
+                    moved.contains(node)
+                            ? new HashSet<LocalServicePods.Entry>()
+                            : new HashSet<>(before);
             same.retainAll(new HashSet<>(after));
             Stream.concat(before.stream(), after.stream())
                     .filter(entry -> !same.contains(entry))
@@ -322,7 +327,7 @@ public final class ServiceFrontendPlanner {
         return touched.size() > TOUCHED_MAX ? null : touched;
     }
 
-    private void updateClaims(Subject node, LocalPods before, LocalPods after) {
+    private void updateClaims(Subject node, LocalServicePods before, LocalServicePods after) {
         for (var entry : before.entries()) {
             claims.computeIfPresent(
                     entry.service(),

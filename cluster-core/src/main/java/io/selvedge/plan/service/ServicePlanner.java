@@ -4,7 +4,7 @@ package io.selvedge.plan.service;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.Problem;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
@@ -36,7 +36,7 @@ public final class ServicePlanner {
      */
     ServicePlanner(
             ServiceSpec spec,
-            Map<Subject, List<LocalPods.Entry>> claims,
+            Map<Subject, List<LocalServicePods.Entry>> claims,
             EndpointLocality locality) {
         this(spec, EndpointCandidate.of(spec, claims, locality), locality);
     }
@@ -51,7 +51,8 @@ public final class ServicePlanner {
     }
 
     /** A frontend of the Service with the endpoints selected for it. */
-    public record Selection(MatchKey entry, ServiceSpec.Port port, EndpointSelector selector) {}
+    public record FrontendSelection(
+            MatchKey entry, ServiceSpec.Port port, EndpointSelector selector) {}
 
     public ServiceSpec spec() {
         return spec;
@@ -74,8 +75,8 @@ public final class ServicePlanner {
      * proxy have no selections, and IP families that the node's pods do not use are skipped.
      * Frontends with the same eligible endpoints share one selector.
      */
-    public List<Selection> selections() {
-        var all = new ArrayList<Selection>();
+    public List<FrontendSelection> selections() {
+        var all = new ArrayList<FrontendSelection>();
         if (spec.options().otherProxy()) {
             return all;
         }
@@ -86,7 +87,7 @@ public final class ServicePlanner {
                             .filter(each ->
                                     each.isV6() == address.isV6() && !locality.isReserved(each))
                             .toList();
-            var selectors = new HashMap<Eligibility, EndpointSelector>();
+            var selectors = new HashMap<SelectionInputs, EndpointSelector>();
             for (var port : spec.ports()) {
                 var protocol = Protocol.named(port.protocol());
                 if (gateway == null || protocol == null) {
@@ -111,8 +112,9 @@ public final class ServicePlanner {
                 for (var entry : entries) {
                     var selector =
                             selectors.computeIfAbsent(
-                                    new Eligibility(eligible, isLocal(entry.kind())), this::select);
-                    all.add(new Selection(entry, port, selector));
+                                    new SelectionInputs(eligible, isLocal(entry.kind())),
+                                    this::select);
+                    all.add(new FrontendSelection(entry, port, selector));
                 }
             }
         }
@@ -125,7 +127,7 @@ public final class ServicePlanner {
      * @param endpoints the indexes of the endpoints that have the right IP family and port
      * @param local whether only endpoints on this node may be selected
      */
-    private record Eligibility(BitSet endpoints, boolean local) {}
+    private record SelectionInputs(BitSet endpoints, boolean local) {}
 
     private BitSet eligible(boolean v6, ServiceSpec.Port port) {
         var eligible = new BitSet();
@@ -136,7 +138,7 @@ public final class ServicePlanner {
         return eligible;
     }
 
-    private EndpointSelector select(Eligibility inputs) {
+    private EndpointSelector select(SelectionInputs inputs) {
         var eligible = inputs.endpoints().stream().mapToObj(access.candidates()::get).toList();
         return new EndpointSelector(spec, eligible, inputs.local(), locality);
     }
@@ -155,7 +157,7 @@ public final class ServicePlanner {
      * That is the case if the Service has a ready endpoint, but this node can use none. The load
      * balancer may still reach that endpoint, and the node is then a client like any other.
      */
-    public static boolean isLeftToNetwork(Selection selection) {
+    public static boolean isLeftToNetwork(FrontendSelection selection) {
         var all = selection.selector().evaluations();
         return selection.entry().kind() == Kind.EXTERNAL_FROM_NODE
                 && all.stream().noneMatch(each -> each.verdict() == EndpointSelector.Verdict.CHOSEN)
@@ -171,7 +173,8 @@ public final class ServicePlanner {
     }
 
     private static boolean isReady(EndpointSelector.Evaluation each) {
-        return each.candidate().pod().attributes().condition() == ServiceSpec.Condition.READY;
+        return each.candidate().pod().attributes().condition()
+                == ServiceSpec.EndpointCondition.READY;
     }
 
     /**
@@ -307,7 +310,7 @@ public final class ServicePlanner {
                         .toList();
     }
 
-    private ServiceFrontend frontend(Selection selection) {
+    private ServiceFrontend frontend(FrontendSelection selection) {
         var backends = new TreeSet<Backend>();
         var lingering = new TreeSet<Backend>();
         var hairpins = new TreeSet<IpAddress>();

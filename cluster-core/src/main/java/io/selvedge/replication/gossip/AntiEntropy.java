@@ -8,7 +8,7 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.index.HashBuckets;
 import io.selvedge.replication.index.RecordSet;
-import io.selvedge.replication.index.RecordVersionEntries;
+import io.selvedge.replication.index.RecordSlotEntries;
 import io.selvedge.replication.index.ScopeHashes;
 import io.selvedge.replication.index.ScopeIndex;
 import io.selvedge.replication.record.Sha256;
@@ -107,7 +107,7 @@ final class AntiEntropy {
         var messages =
                 replicated.all()
                         ? List.<GossipMessage>of(
-                                new GossipMessage.Interests(
+                                new GossipMessage.ReplicatedScopeList(
                                         true, replicated.digest(), null, null, Bytes.EMPTY))
                         : MessageSplitter.interests(replicated.hashes(), after, upTo);
         messages.forEach(message -> reply(to, message, effects));
@@ -123,25 +123,29 @@ final class AntiEntropy {
                 sendSummary(from, effects);
             }
         } else if (knowsUs) {
-            boolean affordable = from.hasBudgetFor(SyncPhase.SCOPES, effects.now);
+            boolean affordable = from.hasBudgetFor(AntiEntropyPhase.SCOPES, effects.now);
             boolean equal = summary.digest().equals(digest(from));
             recordComparison(from, equal);
             if (equal) {
-                neighbourhood.send(from, new GossipMessage.Agreed(summary.digest()), effects);
+                neighbourhood.send(
+                        from, new GossipMessage.SummaryMatched(summary.digest()), effects);
             } else if (!shouldYield(from, summary, effects) && affordable && mayExchange(effects)) {
                 sendDigests(from, effects);
             }
         }
     }
 
-    void receive(GossipNeighbour from, GossipMessage.Agreed agreed) {
+    void receive(GossipNeighbour from, GossipMessage.SummaryMatched agreed) {
         from.setOpenSummary(-1);
         if (agreed.digest().equals(digest(from))) {
             recordComparison(from, true);
         }
     }
 
-    void receive(GossipNeighbour from, GossipMessage.Interests interests, GossipEffects effects) {
+    void receive(
+            GossipNeighbour from,
+            GossipMessage.ReplicatedScopeList interests,
+            GossipEffects effects) {
         var before = from.scopesDigest();
         var announcedBefore = from.announced();
         from.chargeWork(from.announced().size());
@@ -185,16 +189,17 @@ final class AntiEntropy {
         // same records.
     }
 
-    void receive(GossipNeighbour from, GossipMessage.Buckets buckets, GossipEffects effects) {
+    void receive(GossipNeighbour from, GossipMessage.BucketDigests buckets, GossipEffects effects) {
         var scope = buckets.scope();
-        if (!from.hasBudgetFor(scope == null ? SyncPhase.SCOPES : SyncPhase.SLOTS, effects.now)) {
+        if (!from.hasBudgetFor(
+                scope == null ? AntiEntropyPhase.SCOPES : AntiEntropyPhase.SLOTS, effects.now)) {
             return;
         }
         if (scope == null) {
             var local = scopeBuckets(sharedScopes(from, rangeOf(buckets)), buckets.bits());
             compareSome(
                     differing(buckets, local),
-                    SyncPhase.SCOPES,
+                    AntiEntropyPhase.SCOPES,
                     from,
                     effects,
                     range -> sendScopeDigests(from, range, effects));
@@ -206,7 +211,7 @@ final class AntiEntropy {
                             : buckets(from, index, buckets.bits(), rangeOf(buckets));
             compareSome(
                     differing(buckets, local),
-                    SyncPhase.SLOTS,
+                    AntiEntropyPhase.SLOTS,
                     from,
                     effects,
                     range ->
@@ -220,7 +225,7 @@ final class AntiEntropy {
      */
     private static <T> void compareSome(
             List<T> all,
-            SyncPhase phase,
+            AntiEntropyPhase phase,
             GossipNeighbour peer,
             GossipEffects effects,
             Consumer<T> compare) {
@@ -230,7 +235,7 @@ final class AntiEntropy {
         }
     }
 
-    void receive(GossipNeighbour from, GossipMessage.Digests digests, GossipEffects effects) {
+    void receive(GossipNeighbour from, GossipMessage.ScopeDigests digests, GossipEffects effects) {
         var remote = new java.util.HashMap<Scope, Bytes>();
         digests.scopes().forEach(each -> remote.put(each.scope(), each.digest()));
         var range = new HashBuckets.Range(prefix(digests.after()), prefix(digests.upTo()));
@@ -254,18 +259,18 @@ final class AntiEntropy {
                 small.add(scope);
             }
         }
-        if (from.hasBudgetFor(SyncPhase.SLOTS, effects.now)) {
+        if (from.hasBudgetFor(AntiEntropyPhase.SLOTS, effects.now)) {
             compareSome(
                     small,
-                    SyncPhase.SLOTS,
+                    AntiEntropyPhase.SLOTS,
                     from,
                     effects,
                     scope -> sendListing(from, scope, null, null, effects));
         }
-        if (from.hasBudgetFor(SyncPhase.BUCKETS, effects.now)) {
+        if (from.hasBudgetFor(AntiEntropyPhase.BUCKETS, effects.now)) {
             compareSome(
                     large,
-                    SyncPhase.BUCKETS,
+                    AntiEntropyPhase.BUCKETS,
                     from,
                     effects,
                     index -> compareScope(from, index, effects));
@@ -282,7 +287,8 @@ final class AntiEntropy {
                 .allMatch(entry -> neighbourhood.offerRequested(to, index, entry, effects));
     }
 
-    void receive(GossipNeighbour from, GossipMessage.Listing listing, GossipEffects effects) {
+    void receive(
+            GossipNeighbour from, GossipMessage.VersionListing listing, GossipEffects effects) {
         var scope = listing.scope();
         if (!mayCompare(from, scope, effects)) {
             return;
@@ -377,7 +383,7 @@ final class AntiEntropy {
             GossipNeighbour to, HashBuckets.Range range, GossipEffects effects) {
         compareSome(
                 MessageSplitter.digests(range, sharedScopes(to, range)),
-                SyncPhase.SCOPES,
+                AntiEntropyPhase.SCOPES,
                 to,
                 effects,
                 message -> reply(to, message, effects));
@@ -407,13 +413,13 @@ final class AntiEntropy {
         var entries = entries(to, scope, after, upTo);
         compareSome(
                 MessageSplitter.listing(scope, after, upTo, entries),
-                SyncPhase.SLOTS,
+                AntiEntropyPhase.SLOTS,
                 to,
                 effects,
                 slice -> reply(to, slice, effects));
     }
 
-    private List<RecordVersionEntries> entries(
+    private List<RecordSlotEntries> entries(
             GossipNeighbour peer, Scope scope, @Nullable Bytes after, @Nullable Bytes upTo) {
         var entries = records.entries(scope, after, upTo);
         peer.chargeWork(entries.size());
@@ -427,7 +433,7 @@ final class AntiEntropy {
     }
 
     /** Returns the range of hashes that the buckets in a message cover. */
-    private static HashBuckets.Range rangeOf(GossipMessage.Buckets buckets) {
+    private static HashBuckets.Range rangeOf(GossipMessage.BucketDigests buckets) {
         int count = buckets.digests().size() / GossipMessage.SHORT_SIZE;
         return HashBuckets.range(buckets.bits(), buckets.first(), buckets.first() + count);
     }
@@ -436,7 +442,8 @@ final class AntiEntropy {
         return HashBuckets.digests(bits, indexes, ScopeIndex::hash, AntiEntropy::digestInput);
     }
 
-    private static List<HashBuckets.Range> differing(GossipMessage.Buckets remote, long[] local) {
+    private static List<HashBuckets.Range> differing(
+            GossipMessage.BucketDigests remote, long[] local) {
         return HashBuckets.differing(remote.bits(), local, remote.first(), remote.digests());
     }
 

@@ -10,10 +10,10 @@ import io.selvedge.model.Subject;
 import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.ScopeAcl;
+import io.selvedge.replication.trust.ReadableScopes;
 import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.wire.GossipMessage;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -35,9 +35,9 @@ import org.jspecify.annotations.Nullable;
  * summaries detect missing records, digests and listings identify them, and pushes and pulls
  * transfer them. There is no membership protocol: every reachable node is a neighbour.
  *
- * <p>Not thread-safe. The caller must execute effects in order, so that {@link Stored} records are
- * on disk before they are sent. A failed {@link Send} needs no retry, because a later tick repairs
- * the loss.
+ * <p>Not thread-safe. The caller must execute effects in order, so that {@link RecordsStored}
+ * records are on disk before they are sent. A failed {@link Send} needs no retry, because a later
+ * tick repairs the loss.
  */
 public final class Gossip {
     /**
@@ -55,8 +55,8 @@ public final class Gossip {
     private final GossipNeighbours neighbourhood;
     private final RejectedRecords rejected;
     private final WriterQuotas quotas;
-    private final RecordAdmission admission;
-    private final EagerPush eagerPush;
+    private final RecordAdmissionCheck admission;
+    private final EagerRecordPusher eagerPush;
     private final AntiEntropy antiEntropy;
     private Predicate<SignedRecord> isGarbage = _ -> false;
     private long ticks;
@@ -68,7 +68,7 @@ public final class Gossip {
     public record Tick() implements Input {}
 
     /** Delivers an authenticated gossip message from another node. */
-    public record Received(Subject from, GossipMessage message) implements Input {}
+    public record MessageReceived(Subject from, GossipMessage message) implements Input {}
 
     /**
      * Delivers records from a LAN announcement. The records are signed, but the announcement's
@@ -80,7 +80,7 @@ public final class Gossip {
      * Delivers records that were created locally or provided by a trusted source. They are stored
      * regardless of their scope.
      */
-    public record Published(Collection<SignedRecord> records) implements Input {}
+    public record RecordsPublished(Collection<SignedRecord> records) implements Input {}
 
     /**
      * Sets the nodes that are currently reachable.
@@ -100,7 +100,7 @@ public final class Gossip {
     }
 
     /** Sets the scopes that this node subscribes to. */
-    public record Subscribed(ScopeSubscriptions subscriptions) implements Input {}
+    public record SubscriptionsChanged(ScopeSubscriptions subscriptions) implements Input {}
 
     /**
      * Sets the function that returns each writer's quota, or null for an unknown writer. Initially
@@ -119,7 +119,7 @@ public final class Gossip {
      * Sets the function that returns the scopes that each node is authorized to read, regardless of
      * the scopes that it announces. Send this input again whenever the function's results change.
      */
-    public record AclsChanged(Function<Subject, ScopeAcl> acls) implements Input {}
+    public record AclsChanged(Function<Subject, ReadableScopes> acls) implements Input {}
 
     /**
      * Deletes garbage records and rejects them in the future.
@@ -127,9 +127,9 @@ public final class Gossip {
      * @param garbage the stored records to delete
      * @param isGarbage applied to every record that arrives from now on
      */
-    public record GarbageFound(Collection<SignedRecord> garbage, Predicate<SignedRecord> isGarbage)
-            implements Input {
-        public GarbageFound {
+    public record GarbageRecordsFound(
+            Collection<SignedRecord> garbage, Predicate<SignedRecord> isGarbage) implements Input {
+        public GarbageRecordsFound {
             garbage = List.copyOf(garbage);
         }
     }
@@ -141,12 +141,12 @@ public final class Gossip {
      * Newly stored records, which the caller must persist and use for planning before it sends
      * anything.
      */
-    public record Stored(List<SignedRecord> records) implements Effect {}
+    public record RecordsStored(List<SignedRecord> records) implements Effect {}
 
     /**
      * Records that were removed because they are garbage or their scope is no longer replicated.
      */
-    public record Dropped(List<SignedRecord> records) implements Effect {}
+    public record RecordsDropped(List<SignedRecord> records) implements Effect {}
 
     /**
      * Signals that records in these scopes were corrupt on disk. They will be fetched again from
@@ -178,7 +178,7 @@ public final class Gossip {
     /** Parses the bytes of a record. Production code uses {@link SignedRecord#parse}. */
     @FunctionalInterface
     public interface RecordParser {
-        SignedRecord read(Bytes record) throws MalformedRecord;
+        SignedRecord read(Bytes record) throws MalformedRecordException;
     }
 
     /**
@@ -213,8 +213,9 @@ public final class Gossip {
         this.neighbourhood = new GossipNeighbours(records, replicated, settings);
         this.rejected = new RejectedRecords(settings.maxRejectedRecords());
         this.quotas = new WriterQuotas(records);
-        this.admission = new RecordAdmission(records, verifier, quotas, settings.maxStoredBytes());
-        this.eagerPush = new EagerPush(records, replicated, neighbourhood, settings);
+        this.admission =
+                new RecordAdmissionCheck(records, verifier, quotas, settings.maxStoredBytes());
+        this.eagerPush = new EagerRecordPusher(records, replicated, neighbourhood, settings);
         this.antiEntropy = new AntiEntropy(records, replicated, neighbourhood, rejected);
         own.forEach(key -> this.own.put(key, new RecordVersion(0, 0)));
         own.forEach(key -> records.recordsOf(key).forEach(this::trackOwnVersion));
@@ -262,15 +263,15 @@ public final class Gossip {
         var effects = new GossipEffects(now, ticks, random);
         switch (input) {
             case Tick() -> tick(effects);
-            case Received(var from, var message) -> receive(from, message, effects);
+            case MessageReceived(var from, var message) -> receive(from, message, effects);
             case LanRecordsReceived(var about, var announced) ->
                     announced.forEach(bytes -> receiveRecord(bytes, about, null, effects));
-            case Published(var published) -> publish(published, effects);
+            case RecordsPublished(var published) -> publish(published, effects);
             case NeighboursChanged changed ->
                     neighbourhood
                             .update(changed, effects)
                             .forEach(added -> antiEntropy.sendSummary(added, effects));
-            case Subscribed(var subscriptions) -> subscribe(subscriptions, effects);
+            case SubscriptionsChanged(var subscriptions) -> subscribe(subscriptions, effects);
             case QuotasChanged(var newQuotas) -> {
                 quotas.update(newQuotas);
                 rejected.clearRetryable();
@@ -280,7 +281,7 @@ public final class Gossip {
                 rejected.clearRetryable();
             }
             case AclsChanged(var acls) -> neighbourhood.setAcls(acls);
-            case GarbageFound(var garbage, var filter) -> {
+            case GarbageRecordsFound(var garbage, var filter) -> {
                 isGarbage = filter;
                 garbage.stream().filter(records::remove).forEach(effects.dropped::add);
             }
@@ -361,13 +362,16 @@ public final class Gossip {
     private void dispatch(GossipNeighbour with, GossipMessage message, GossipEffects effects) {
         switch (message) {
             case GossipMessage.Summary summary -> antiEntropy.receive(with, summary, effects);
-            case GossipMessage.Agreed agreed -> antiEntropy.receive(with, agreed);
-            case GossipMessage.Interests interests -> antiEntropy.receive(with, interests, effects);
-            case GossipMessage.Buckets buckets -> antiEntropy.receive(with, buckets, effects);
-            case GossipMessage.Digests digests -> antiEntropy.receive(with, digests, effects);
-            case GossipMessage.Listing listing -> antiEntropy.receive(with, listing, effects);
+            case GossipMessage.SummaryMatched agreed -> antiEntropy.receive(with, agreed);
+            case GossipMessage.ReplicatedScopeList interests ->
+                    antiEntropy.receive(with, interests, effects);
+            case GossipMessage.BucketDigests buckets -> antiEntropy.receive(with, buckets, effects);
+            case GossipMessage.ScopeDigests digests -> antiEntropy.receive(with, digests, effects);
+            case GossipMessage.VersionListing listing ->
+                    antiEntropy.receive(with, listing, effects);
             case GossipMessage.Pull pull -> antiEntropy.receive(with, pull, effects);
-            case GossipMessage.Detour _ -> {} // concerns path selection, not replication
+            case GossipMessage.RelayFallbackNotice
+                            _ -> {} // concerns path selection, not replication
             case GossipMessage.Push _ ->
                     throw new AssertionError("push messages are handled by the caller");
         }
@@ -386,7 +390,7 @@ public final class Gossip {
                 case SUPERSEDED -> pushNewerVersion(record, neighbour, effects);
                 case ACCEPTED, EQUIVOCATION -> admit(record, from, neighbour, effects);
             }
-        } catch (MalformedRecord malformed) {
+        } catch (MalformedRecordException malformed) {
             effects.reject(from, RejectionReason.MALFORMED, String.valueOf(malformed.getMessage()));
         }
     }

@@ -5,8 +5,8 @@ package io.selvedge.replication.gossip;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.Gossip.Effect;
+import io.selvedge.replication.gossip.Gossip.RecordsStored;
 import io.selvedge.replication.gossip.Gossip.Rejected;
-import io.selvedge.replication.gossip.Gossip.Stored;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ final class GossipEffects {
     final List<SignedRecord> dropped = new ArrayList<>();
     final List<Effect> others = new ArrayList<>();
     final List<Effect> sends = new ArrayList<>();
-    private final Map<TargetKey, Collection<GossipNeighbour>> targets = new HashMap<>();
+    private final Map<RecipientKey, Collection<GossipNeighbour>> targets = new HashMap<>();
 
     /**
      * Creates an empty collector for one input.
@@ -39,7 +39,7 @@ final class GossipEffects {
         this.random = random;
     }
 
-    private record TargetKey(Scope scope, boolean urgent) {}
+    private record RecipientKey(Scope scope, boolean urgent) {}
 
     /**
      * Selects push targets once per scope and input, so that records of the same scope can share
@@ -47,7 +47,7 @@ final class GossipEffects {
      */
     Collection<GossipNeighbour> targets(
             Scope scope, boolean urgent, Supplier<Collection<GossipNeighbour>> choice) {
-        return targets.computeIfAbsent(new TargetKey(scope, urgent), _ -> choice.get());
+        return targets.computeIfAbsent(new RecipientKey(scope, urgent), _ -> choice.get());
     }
 
     void reject(Subject from, RejectionReason reason, String detail) {
@@ -57,10 +57,10 @@ final class GossipEffects {
     List<Effect> toList() {
         var ordered = new ArrayList<Effect>();
         if (!stored.isEmpty()) {
-            ordered.add(new Stored(List.copyOf(stored)));
+            ordered.add(new RecordsStored(List.copyOf(stored)));
         }
         if (!dropped.isEmpty()) {
-            ordered.add(new Gossip.Dropped(List.copyOf(dropped)));
+            ordered.add(new Gossip.RecordsDropped(List.copyOf(dropped)));
         }
         ordered.addAll(others);
         ordered.addAll(sends);

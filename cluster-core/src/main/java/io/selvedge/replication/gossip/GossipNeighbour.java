@@ -153,7 +153,7 @@ final class GossipNeighbour {
     }
 
     /** Applies the neighbour's announcement of its scopes. Returns false if there are too many. */
-    boolean announce(GossipMessage.Interests interests) {
+    boolean announce(GossipMessage.ReplicatedScopeList interests) {
         var before = interests.all() || all ? ScopeHashes.NONE : announced;
         var after =
                 before.with(
@@ -297,7 +297,7 @@ final class GossipNeighbour {
         return !workBudget.isEmpty(now);
     }
 
-    boolean hasBudgetFor(SyncPhase phase, Instant now) {
+    boolean hasBudgetFor(AntiEntropyPhase phase, Instant now) {
         return workBudget.available(now) > phase.reserve(FloodLimits.GOSSIP_EFFORT.burst())
                 && sendBudget.available(now) > phase.reserve(settings.budgetBytes())
                 && (responseBudget == null || responseBudget.hasBudgetFor(phase, now))

@@ -11,10 +11,10 @@ import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.replication.gossip.Gossip.Send;
 import io.selvedge.replication.index.HashBuckets;
 import io.selvedge.replication.index.RecordSet;
-import io.selvedge.replication.index.RecordVersionEntries;
+import io.selvedge.replication.index.RecordSlotEntries;
 import io.selvedge.replication.index.ScopeIndex;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.ScopeAcl;
+import io.selvedge.replication.trust.ReadableScopes;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
 import java.time.Duration;
@@ -79,7 +79,7 @@ final class GossipNeighbours {
 
     private final TokenBucket total;
     private final TokenBucket totalExports;
-    private Function<Subject, ScopeAcl> acls = _ -> ScopeAcl.ALL;
+    private Function<Subject, ReadableScopes> acls = _ -> ReadableScopes.ALL;
     private long aclRevision;
     private String site = "";
     private GossipRateLimitTier rateClass = GossipRateLimitTier.EDGE;
@@ -119,7 +119,7 @@ final class GossipNeighbours {
                 && to.info().isConnectorOrAuthority()
                 && (rateClass == GossipRateLimitTier.AGENT
                         || (rateClass == GossipRateLimitTier.CONNECTOR
-                                && !to.hasBudgetFor(SyncPhase.SCOPES, now)));
+                                && !to.hasBudgetFor(AntiEntropyPhase.SCOPES, now)));
     }
 
     /** Updates the set of reachable neighbours and returns those that are new. */
@@ -240,12 +240,12 @@ final class GossipNeighbours {
     }
 
     /** Sets the function that returns the scopes that each node is authorized to read. */
-    void setAcls(Function<Subject, ScopeAcl> granted) {
+    void setAcls(Function<Subject, ReadableScopes> granted) {
         acls = granted;
         aclRevision++;
     }
 
-    ScopeAcl acl(GossipNeighbour of) {
+    ReadableScopes acl(GossipNeighbour of) {
         return acls.apply(of.id());
     }
 
@@ -310,7 +310,7 @@ final class GossipNeighbours {
      * Queues a record for a neighbour that is authorized to receive the record's scope. Returns
      * false if the queue is full.
      */
-    boolean offer(GossipNeighbour to, ScopeIndex index, RecordVersionEntries entry) {
+    boolean offer(GossipNeighbour to, ScopeIndex index, RecordSlotEntries entry) {
         var urgency = PushQueue.urgency(index.scope(), new RecordType(entry.highest().type()));
         boolean room = to.pushQueue().offer(index.scope(), entry.slotHash(), urgency);
         if (!room) {
@@ -327,10 +327,7 @@ final class GossipNeighbours {
      * to that neighbour. Returns false if the queue is full or the budget is exhausted.
      */
     boolean offerRequested(
-            GossipNeighbour to,
-            ScopeIndex index,
-            RecordVersionEntries entry,
-            GossipEffects effects) {
+            GossipNeighbour to, ScopeIndex index, RecordSlotEntries entry, GossipEffects effects) {
         if (!to.hasResponseBudget(effects.now)) {
             return false;
         }
@@ -446,7 +443,7 @@ final class GossipNeighbours {
         }
     }
 
-    private List<SignedRecord> recordsToPush(GossipNeighbour to, PushQueue.QueuedSlot slot) {
+    private List<SignedRecord> recordsToPush(GossipNeighbour to, PushQueue.QueuedRecord slot) {
         var index = records.index(slot.scope());
         return index == null || !mayReceive(to, index)
                 ? List.of()

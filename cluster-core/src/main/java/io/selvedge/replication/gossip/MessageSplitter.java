@@ -6,7 +6,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.index.HashBuckets;
 import io.selvedge.replication.index.IndexEntry;
-import io.selvedge.replication.index.RecordVersionEntries;
+import io.selvedge.replication.index.RecordSlotEntries;
 import io.selvedge.replication.index.ScopeHashes;
 import io.selvedge.replication.index.ScopeIndex;
 import io.selvedge.replication.record.SignedRecord;
@@ -54,7 +54,7 @@ public final class MessageSplitter {
                             ? replicated.packed()
                             : Bytes.ofLongs(group.stream().mapToLong(hash -> hash).toArray());
             messages.add(
-                    new GossipMessage.Interests(
+                    new GossipMessage.ReplicatedScopeList(
                             false, replicated.digest(), bound(from), bound(to), packed));
             from = to;
         }
@@ -81,7 +81,7 @@ public final class MessageSplitter {
                     group.stream()
                             .map(each -> new ScopeDigest(each.scope(), each.digest()))
                             .toList();
-            messages.add(new GossipMessage.Digests(bound(from), bound(to), scopes));
+            messages.add(new GossipMessage.ScopeDigests(bound(from), bound(to), scopes));
             from = to;
         }
         return messages;
@@ -97,7 +97,7 @@ public final class MessageSplitter {
         int first = 0;
         for (var group : groups(numbers, _ -> Long.BYTES, fixed)) {
             var packed = Bytes.ofLongs(group.stream().mapToLong(digest -> digest).toArray());
-            messages.add(new GossipMessage.Buckets(scope, bits, first, packed));
+            messages.add(new GossipMessage.BucketDigests(scope, bits, first, packed));
             first += group.size();
         }
         return messages;
@@ -111,7 +111,7 @@ public final class MessageSplitter {
             Scope scope,
             @Nullable Bytes after,
             @Nullable Bytes upTo,
-            List<RecordVersionEntries> entries) {
+            List<RecordSlotEntries> entries) {
         var groups =
                 groups(
                         entries,
@@ -123,7 +123,7 @@ public final class MessageSplitter {
             var group = groups.get(i);
             @Nullable Bytes to = i + 1 < groups.size() ? group.getLast().slotHash() : upTo;
             var listed = group.stream().flatMap(entry -> listed(entry).stream()).toList();
-            messages.add(new GossipMessage.Listing(scope, from, to, listed));
+            messages.add(new GossipMessage.VersionListing(scope, from, to, listed));
             from = to;
         }
         return messages;
@@ -150,7 +150,7 @@ public final class MessageSplitter {
         return Bytes.ofLongs(indexed.hash().longAt(0), indexed.hash().longAt(Long.BYTES));
     }
 
-    private static List<ListedRecord> listed(RecordVersionEntries entry) {
+    private static List<ListedRecord> listed(RecordSlotEntries entry) {
         return entry.entries().stream()
                 .map(indexed ->
                         new ListedRecord(indexed.slotHash(), indexed.version(), shortHash(indexed)))

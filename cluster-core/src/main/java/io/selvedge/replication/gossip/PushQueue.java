@@ -43,7 +43,7 @@ final class PushQueue {
     /**
      * A queued record, identified by its scope and its version-independent identifier (slot hash).
      */
-    record QueuedSlot(Scope scope, Bytes slotHash) {}
+    record QueuedRecord(Scope scope, Bytes slotHash) {}
 
     /**
      * Queues a record unless it is already queued. Returns false if the queue is full, in which
@@ -98,12 +98,12 @@ final class PushQueue {
      * Removes and returns the most urgent queued record, or returns null if no record is at least
      * as urgent as {@code leastUrgent}.
      */
-    @Nullable QueuedSlot poll(int leastUrgent) {
+    @Nullable QueuedRecord poll(int leastUrgent) {
         while (!waiting.isEmpty() && waiting.firstKey() <= leastUrgent) {
             var first = waiting.firstEntry().getValue().pollFirstEntry();
             if (first != null) {
                 size--;
-                return new QueuedSlot(first.getValue(), first.getKey());
+                return new QueuedRecord(first.getValue(), first.getKey());
             }
             waiting.pollFirstEntry();
         }
@@ -116,7 +116,7 @@ final class PushQueue {
             exports.put(cluster.getKey(), cluster.getValue());
         }
         size--;
-        return new QueuedSlot(cluster.getKey(), slotHash);
+        return new QueuedRecord(cluster.getKey(), slotHash);
     }
 
     int size() {
@@ -137,14 +137,14 @@ final class PushQueue {
         }
         return switch (type.number()) {
             case 6 -> MOST_URGENT; // Revocation
-            case 1, 7, 14 -> 1; // FabricSettings, TrustBundle, ClusterMembership
+            case 1, 7, 14 -> 1; // FabricSettings, TrustBundle, ClusterSetMembership
             case 2, 3, 8 -> 2; // NodeGrant, Community, Roster
-            case 15, 16 -> 2; // ClusterAdmission, ClusterProfile
-            case 4, 12, 13, 18 -> 3; // Endpoint, ActiveConnectors, NatMapping, ClusterRoutes
+            case 15, 16 -> 2; // ClusterSetAdmission, MemberClusterProfile
+            case 4, 12, 13, 18 -> 3; // Endpoint, ActiveConnectors, NatMapping, RemoteClusterRoutes
             case 5, 23 -> 4; // Observation, RemoteEdgeTunnels
-            case 10, 11 -> 4; // LocalPods, PeerLatencies: ahead of the many services
+            case 10, 11 -> 4; // LocalServicePods, PeerLatencies: ahead of the many services
             case 21, 22 -> 4; // NodePods, PodAddresses
-            case 9, 19, 20 -> 5; // ServiceSpec, PolicyIndex, PolicyBucket
+            case 9, 19, 20 -> 5; // ServiceSpec, PolicySnapshotIndex, PolicySnapshotBucket
             default -> LEAST_URGENT;
         };
     }

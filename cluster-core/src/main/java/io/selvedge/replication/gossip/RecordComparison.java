@@ -3,7 +3,7 @@
 package io.selvedge.replication.gossip;
 
 import io.selvedge.model.RecordVersion;
-import io.selvedge.replication.index.RecordVersionEntries;
+import io.selvedge.replication.index.RecordSlotEntries;
 import io.selvedge.wire.GossipMessage.ListedRecord;
 import java.util.Comparator;
 import java.util.List;
@@ -15,8 +15,7 @@ import org.jspecify.annotations.Nullable;
  * whether the neighbour needs this node's copy, and whether this node needs the neighbour's copy.
  */
 record RecordComparison(boolean missingRemotely, boolean missingLocally) {
-    static RecordComparison between(
-            RecordVersionEntries local, @Nullable List<ListedRecord> remote) {
+    static RecordComparison between(RecordSlotEntries local, @Nullable List<ListedRecord> remote) {
         if (remote == null) {
             return new RecordComparison(true, false);
         }

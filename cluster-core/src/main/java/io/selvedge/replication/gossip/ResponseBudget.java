@@ -48,7 +48,7 @@ final class ResponseBudget {
     }
 
     /** Returns whether enough budget remains for a sync phase and the phases after it. */
-    boolean hasBudgetFor(SyncPhase phase, Instant now) {
+    boolean hasBudgetFor(AntiEntropyPhase phase, Instant now) {
         return remaining(now) > phase.reserve(MIN_BUDGET);
     }
 

@@ -9,7 +9,7 @@ import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +43,7 @@ public final class SignedDatagram {
         return SignedEnvelope.sign(SignedEnvelope.Kind.GOSSIP, sender, GossipCodec.encode(message));
     }
 
-    public static SignedDatagram parse(Bytes datagram) throws MalformedRecord {
+    public static SignedDatagram parse(Bytes datagram) throws MalformedRecordException {
         return new SignedDatagram(SignedEnvelope.parse(SignedEnvelope.Kind.GOSSIP, datagram));
     }
 
@@ -52,7 +52,8 @@ public final class SignedDatagram {
     }
 
     /** Verifies the signature and decodes the message. Returns null if the signature is invalid. */
-    public @Nullable GossipMessage message(SignatureVerifier verifier) throws MalformedRecord {
+    public @Nullable GossipMessage message(SignatureVerifier verifier)
+            throws MalformedRecordException {
         var body = envelope.open(verifier);
         return body == null ? null : GossipCodec.decode(body);
     }
@@ -64,7 +65,7 @@ public final class SignedDatagram {
     public static boolean looksLikeSummary(Bytes datagram) {
         try {
             return GossipCodec.looksLikeSummary(GossipCodec.decodeDatagram(datagram).body());
-        } catch (MalformedRecord malformed) {
+        } catch (MalformedRecordException malformed) {
             return false;
         }
     }

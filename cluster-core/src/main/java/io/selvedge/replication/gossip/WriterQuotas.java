@@ -8,7 +8,7 @@ import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.replication.index.RecordSet;
-import io.selvedge.replication.index.RecordVersionEntries;
+import io.selvedge.replication.index.RecordSlotEntries;
 import io.selvedge.replication.index.WriterStorageUsage;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Instant;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class WriterQuotas {
     private final RecordSet records;
-    private final Map<RateKey, TokenBucket> rates = new HashMap<>();
+    private final Map<RateLimiterKey, TokenBucket> rates = new HashMap<>();
     private Function<RecordPublicKey, @Nullable RecordQuota> quotaOf = _ -> null;
     private final TokenBucket unknownRate =
             new TokenBucket(RecordQuota.UNKNOWN_WRITER.rate(), Instant.EPOCH);
@@ -37,7 +37,7 @@ final class WriterQuotas {
      * The key of a rate limiter. It includes the quota, because a node that becomes a connector has
      * the same key but a new rate.
      */
-    private record RateKey(RecordPublicKey writer, RecordQuota quota) {}
+    private record RateLimiterKey(RecordPublicKey writer, RecordQuota quota) {}
 
     WriterQuotas(RecordSet records) {
         this.records = records;
@@ -72,7 +72,7 @@ final class WriterQuotas {
      * charge the quota.
      */
     @Nullable RejectionReason check(
-            SignedRecord record, @Nullable RecordVersionEntries stored, Instant now) {
+            SignedRecord record, @Nullable RecordSlotEntries stored, Instant now) {
         var writer = record.header().writer();
         var assigned = assigned(record);
         if (assigned == null && record.scope().spansClusters()) {
@@ -121,7 +121,8 @@ final class WriterQuotas {
         return assigned == null
                 ? unknownRate
                 : rates.computeIfAbsent(
-                        new RateKey(writer, assigned), _ -> new TokenBucket(assigned.rate(), now));
+                        new RateLimiterKey(writer, assigned),
+                        _ -> new TokenBucket(assigned.rate(), now));
     }
 
     /**

@@ -53,7 +53,7 @@ public final class HashBuckets {
     /** Returns the number of hash bits that yields about eight items per bucket. */
     public static int bits(int items) {
         int bits = 0;
-        while (bits < GossipMessage.Buckets.BITS_MAX && items > ITEMS_PER_BUCKET << bits) {
+        while (bits < GossipMessage.BucketDigests.BITS_MAX && items > ITEMS_PER_BUCKET << bits) {
             bits++;
         }
         return bits;

@@ -124,7 +124,7 @@ public final class RecordSet {
         return previewMerge(entry(record.scope(), record.slotHash()), record);
     }
 
-    private MergeResult previewMerge(@Nullable RecordVersionEntries entry, SignedRecord record) {
+    private MergeResult previewMerge(@Nullable RecordSlotEntries entry, SignedRecord record) {
         if (losses.supersedes(record)) {
             return MergeResult.SUPERSEDED;
         }
@@ -136,7 +136,7 @@ public final class RecordSet {
         var entry = entry(record.scope(), record.slotHash());
         var merged = previewMerge(entry, record);
         switch (merged) {
-            case ACCEPTED -> replace(entry, RecordVersionEntries.of(indexed), record);
+            case ACCEPTED -> replace(entry, RecordSlotEntries.of(indexed), record);
             case EQUIVOCATION -> {
                 var stored = Objects.requireNonNull(entry);
                 replace(stored, stored.with(indexed), record);
@@ -282,7 +282,7 @@ public final class RecordSet {
      * Returns whether the index entry describes a revocation. Unlike other records, two conflicting
      * revocations with the same version both take effect.
      */
-    private static boolean isRevocation(RecordVersionEntries entry) {
+    private static boolean isRevocation(RecordSlotEntries entry) {
         return entry.highest().type() == RecordType.REVOCATION.number();
     }
 
@@ -294,7 +294,7 @@ public final class RecordSet {
         var slots = new TreeSet<RecordSlot>();
         for (var index : indexes.all()) {
             index.entries(null, null).stream()
-                    .filter(RecordVersionEntries::isEquivocation)
+                    .filter(RecordSlotEntries::isEquivocation)
                     .flatMap(entry -> body(index.scope(), entry.highest()).stream())
                     .forEach(record -> slots.add(record.slot()));
         }
@@ -429,13 +429,13 @@ public final class RecordSet {
      * Returns the index entries of a scope whose record identifiers (slot hashes) are greater than
      * {@code after} and at most {@code upTo}. A null bound is unbounded.
      */
-    public List<RecordVersionEntries> entries(
+    public List<RecordSlotEntries> entries(
             Scope scope, @Nullable Bytes after, @Nullable Bytes upTo) {
         var index = indexes.get(scope);
         return index == null ? List.of() : index.entries(after, upTo);
     }
 
-    public @Nullable RecordVersionEntries entry(Scope scope, Bytes slotHash) {
+    public @Nullable RecordSlotEntries entry(Scope scope, Bytes slotHash) {
         var index = indexes.get(scope);
         return index == null ? null : index.entry(slotHash);
     }
@@ -470,8 +470,8 @@ public final class RecordSet {
     }
 
     private void replace(
-            @Nullable RecordVersionEntries before,
-            @Nullable RecordVersionEntries after,
+            @Nullable RecordSlotEntries before,
+            @Nullable RecordSlotEntries after,
             SignedRecord record) {
         List<IndexEntry> oldEntries = before == null ? List.of() : before.entries();
         List<IndexEntry> newEntries = after == null ? List.of() : after.entries();

@@ -45,7 +45,7 @@ public final class ScopeIndex {
         return hash;
     }
 
-    public @Nullable RecordVersionEntries entry(Bytes slotHash) {
+    public @Nullable RecordSlotEntries entry(Bytes slotHash) {
         int first = search(slotHash, false);
         return first < size && indexEntries[first].slotHash().equals(slotHash)
                 ? entryAt(first)
@@ -56,8 +56,8 @@ public final class ScopeIndex {
      * Returns the index entries whose record identifiers (slot hashes) are greater than {@code
      * after} and at most {@code upTo}. A null bound is unbounded.
      */
-    public List<RecordVersionEntries> entries(@Nullable Bytes after, @Nullable Bytes upTo) {
-        var entries = new ArrayList<RecordVersionEntries>();
+    public List<RecordSlotEntries> entries(@Nullable Bytes after, @Nullable Bytes upTo) {
+        var entries = new ArrayList<RecordSlotEntries>();
         int end = upTo == null ? size : search(upTo, true);
         int next = after == null ? 0 : search(after, true);
         while (next < end) {
@@ -157,13 +157,13 @@ public final class ScopeIndex {
         return digest().hashCode();
     }
 
-    private RecordVersionEntries entryAt(int first) {
+    private RecordSlotEntries entryAt(int first) {
         boolean pair =
                 first + 1 < size
                         && indexEntries[first + 1]
                                 .slotHash()
                                 .equals(indexEntries[first].slotHash());
-        return new RecordVersionEntries(
+        return new RecordSlotEntries(
                 Arrays.asList(indexEntries).subList(first, first + (pair ? 2 : 1)));
     }
 

@@ -41,11 +41,11 @@ final class ClusterSetReplicator {
     private final RecordReplica.Identity self;
     private final RecordSet stored;
     private final LocalRecordPublisher own;
-    private final Replica replica;
+    private final ReplicaAccess replica;
     private final ReplicaEffectQueue effects;
     private final SignatureVerifier verifier;
     private final GossipSettings settings;
-    private final ClusterSetGate gate;
+    private final ClusterSetLimitEnforcer gate;
     private final ExportPublisher ownExports;
     private final ExportReader exports = new ExportReader();
     private final ExportedEdgePublisher ownEdges;
@@ -58,11 +58,11 @@ final class ClusterSetReplicator {
     private final Map<RecordSlot, SignedRecord> awaitingTrust = new TreeMap<>();
 
     private @Nullable ClusterSetRules appliedRules;
-    private @Nullable ClusterGossip clusterGossip;
+    private @Nullable ClusterSetGossip clusterGossip;
     private Set<IpAddress> remoteConnectors = Set.of();
 
     /** The access to the view and to the gossip within this cluster. */
-    interface Replica {
+    interface ReplicaAccess {
         View view();
 
         /** Returns whether storing a record would change the store. */
@@ -85,7 +85,7 @@ final class ClusterSetReplicator {
             RecordReplica.Identity self,
             RecordSet stored,
             LocalRecordPublisher own,
-            Replica replica,
+            ReplicaAccess replica,
             ReplicaEffectQueue effects,
             SignatureVerifier verifier,
             GossipSettings settings) {
@@ -96,7 +96,7 @@ final class ClusterSetReplicator {
         this.effects = effects;
         this.verifier = verifier;
         this.settings = settings;
-        this.gate = new ClusterSetGate(stored, settings);
+        this.gate = new ClusterSetLimitEnforcer(stored, settings);
         Consumer<String> onFailure =
                 problem ->
                         effects.reject(
@@ -238,7 +238,8 @@ final class ClusterSetReplicator {
 
     private void storeAwaitingTrust(Instant now, RandomGenerator random) {
         if (!awaitingTrust.isEmpty()) {
-            replica.gossip(new Gossip.Published(List.copyOf(awaitingTrust.values())), now, random);
+            replica.gossip(
+                    new Gossip.RecordsPublished(List.copyOf(awaitingTrust.values())), now, random);
             awaitingTrust.values().removeIf(record -> !replica.isNew(record));
         }
     }
@@ -257,7 +258,7 @@ final class ClusterSetReplicator {
                         ? ownEdges.changes(stored, replica.view())
                         : List.<SignedRecord>of();
         if (!edges.isEmpty()) {
-            replica.gossip(new Gossip.Published(edges), now, random);
+            replica.gossip(new Gossip.RecordsPublished(edges), now, random);
         }
         if (clusterGossip != null) {
             clusterGossip.tick(now, random);
@@ -278,11 +279,11 @@ final class ClusterSetReplicator {
         var quotas = new ClusterSetQuotas(rules);
         replica.gossip(new Gossip.ClusterSetChanged(quotas), now, random);
         if (clusterGossip == null
-                && ClusterGossip.controlAddress(replica.view().clusterSet(), self.signer().key())
+                && ClusterSetGossip.controlAddress(replica.view().clusterSet(), self.signer().key())
                         != null) {
             clusterGossip =
-                    new ClusterGossip(
-                            self, stored, rules, new ClusterGossipAdapter(), verifier, settings);
+                    new ClusterSetGossip(
+                            self, stored, rules, new ClusterSetGossipAdapter(), verifier, settings);
             clusterGossip.setReachable(remoteConnectors, now, random);
         }
         if (clusterGossip != null) {
@@ -306,14 +307,15 @@ final class ClusterSetReplicator {
         if (replica.maySign()) {
             var changes = ownExports.changes(stored, replica.view().clusterSet().own());
             if (!changes.isEmpty()) {
-                replica.gossip(new Gossip.Published(changes), now, random);
+                replica.gossip(new Gossip.RecordsPublished(changes), now, random);
             }
         }
     }
 
     private void deleteGarbage(List<SignedRecord> garbage, Instant now, RandomGenerator random) {
         if (!garbage.isEmpty()) {
-            replica.gossip(new Gossip.GarbageFound(garbage, replica::isGarbage), now, random);
+            replica.gossip(
+                    new Gossip.GarbageRecordsFound(garbage, replica::isGarbage), now, random);
         }
     }
 
@@ -327,7 +329,7 @@ final class ClusterSetReplicator {
     }
 
     /** Connects gossip between clusters to the replica's store and effects. */
-    private final class ClusterGossipAdapter implements ClusterGossip.Replica {
+    private final class ClusterSetGossipAdapter implements ClusterSetGossip.ReplicaAccess {
         @Override
         public boolean isGarbage(SignedRecord record) {
             return replica.isGarbage(record);
@@ -335,7 +337,7 @@ final class ClusterSetReplicator {
 
         @Override
         public void store(List<SignedRecord> records, Instant now, RandomGenerator random) {
-            replica.gossip(new Gossip.Published(records), now, random);
+            replica.gossip(new Gossip.RecordsPublished(records), now, random);
             for (var record : records) {
                 if (record.header().writer().equals(self.signer().key())) {
                     own.raiseAbove(record.version()); // an earlier run signed it, and lost its disk

@@ -17,7 +17,7 @@ import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import io.selvedge.wire.GossipMessage;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Predicate;
@@ -70,7 +70,7 @@ final class DatagramAuthenticator {
     sealed interface Result {}
 
     /** An authenticated message and the node that sent it. */
-    record Admitted(Subject from, GossipMessage message) implements Result {}
+    record Authenticated(Subject from, GossipMessage message) implements Result {}
 
     record Rejected(RejectionReason cause, String detail) implements Result {}
 
@@ -97,7 +97,7 @@ final class DatagramAuthenticator {
                 return new Rejected(RejectionReason.RATE, "the sender exceeded its rate limit");
             }
             return verify(from, datagram, bytes);
-        } catch (MalformedRecord malformed) {
+        } catch (MalformedRecordException malformed) {
             return new Rejected(RejectionReason.MALFORMED, String.valueOf(malformed.getMessage()));
         }
     }
@@ -113,13 +113,13 @@ final class DatagramAuthenticator {
                     : new Rejected(
                             RejectionReason.WRONG_KEY,
                             "the signing key does not match the profile of the sender's cluster");
-        } catch (MalformedRecord malformed) {
+        } catch (MalformedRecordException malformed) {
             return new Rejected(RejectionReason.MALFORMED, String.valueOf(malformed.getMessage()));
         }
     }
 
     private Result verify(Subject from, SignedDatagram datagram, Bytes bytes)
-            throws MalformedRecord {
+            throws MalformedRecordException {
         var message = datagram.message(verified.get(bytes) == null ? verifier : SKIP_VERIFICATION);
         if (message == null) {
             return new Rejected(RejectionReason.BAD_SIGNATURE, "the signature is invalid");
@@ -127,7 +127,7 @@ final class DatagramAuthenticator {
         if (bytes.size() <= MAX_CACHED_BYTES) {
             verified.put(bytes, true);
         }
-        return new Admitted(from, message);
+        return new Authenticated(from, message);
     }
 
     /**
@@ -177,7 +177,7 @@ final class DatagramAuthenticator {
     private static boolean matches(Bytes record, Predicate<SignedRecord> predicate) {
         try {
             return predicate.test(SignedRecord.parse(record));
-        } catch (MalformedRecord malformed) {
+        } catch (MalformedRecordException malformed) {
             return false;
         }
     }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.node;
 
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
@@ -14,10 +14,10 @@ import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.service.ExportLimits;
+import io.selvedge.replication.service.ExportLimitCheck;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.Rosters;
-import io.selvedge.replication.trust.TrustedCluster;
+import io.selvedge.replication.trust.TrustedMemberCluster;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -42,7 +42,7 @@ final class ExportPublisher {
     /** The stored exports, or null if they must be read from the store again. */
     private @Nullable TrustedServices published;
 
-    private @Nullable TrustedCluster cluster;
+    private @Nullable TrustedMemberCluster cluster;
     private boolean dirty;
 
     /**
@@ -86,7 +86,7 @@ final class ExportPublisher {
      *
      * @param now this cluster, or null if it is not admitted
      */
-    List<SignedRecord> changes(RecordSet stored, @Nullable TrustedCluster now) {
+    List<SignedRecord> changes(RecordSet stored, @Nullable TrustedMemberCluster now) {
         if (!Objects.equals(now, cluster)) {
             cluster = now;
             invalidate();
@@ -132,8 +132,11 @@ final class ExportPublisher {
     }
 
     private boolean trySign(
-            ClusterAdmission admission, String part, ServiceSpec spec, List<SignedRecord> signed) {
-        var problem = ExportLimits.violation(spec, admission);
+            ClusterSetAdmission admission,
+            String part,
+            ServiceSpec spec,
+            List<SignedRecord> signed) {
+        var problem = ExportLimitCheck.violation(spec, admission);
         if (problem == null) {
             try {
                 var version = own.nextVersion();

@@ -13,9 +13,9 @@ import io.selvedge.ratelimit.TokenBucketRate;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.service.ExportLimits;
+import io.selvedge.replication.service.ExportLimitCheck;
 import io.selvedge.replication.trust.ClusterSetView;
-import io.selvedge.replication.trust.RemoteEdges;
+import io.selvedge.replication.trust.RemoteEdgeRecordReader;
 import io.selvedge.replication.trust.View;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -32,9 +32,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds the records about an edge's {@link RemoteEdges} to its view. They share their scope with the
- * exported Services, which are too many for the view, so only their slots are read. Another cluster
- * therefore cannot enlarge the view by describing further edges. Not thread-safe.
+ * Adds the records about an edge's {@link RemoteEdgeRecordReader} to its view. They share their
+ * scope with the exported Services, which are too many for the view, so only their slots are read.
+ * Another cluster therefore cannot enlarge the view by describing further edges. Not thread-safe.
  */
 final class ExportedEdgeLoader {
     /**
@@ -42,7 +42,7 @@ final class ExportedEdgeLoader {
      * that it has ever loaded, even after the connection has been unloaded.
      */
     private static final TokenBucketRate NEW_KEYS =
-            new TokenBucketRate(1, 60, 2 * RemoteEdges.MAX_EDGES);
+            new TokenBucketRate(1, 60, 2 * RemoteEdgeRecordReader.MAX_EDGES);
 
     private final Subject self;
     private final Set<RecordSlot> changed = new TreeSet<>();
@@ -147,12 +147,14 @@ final class ExportedEdgeLoader {
     private @Nullable DecodedRecord read(RecordSet stored, RecordSlot slot) {
         var records = stored.records(slot);
         var record = records.size() == 1 ? records.getFirst().decode().orElse(null) : null;
-        return record != null && ExportLimits.violation(record, clusterSet) == null ? record : null;
+        return record != null && ExportLimitCheck.violation(record, clusterSet) == null
+                ? record
+                : null;
     }
 
     private Set<RecordSlot> slots(String name) {
         var slots = new HashSet<RecordSlot>();
-        for (var remote : RemoteEdges.of(clusterSet, name)) {
+        for (var remote : RemoteEdgeRecordReader.of(clusterSet, name)) {
             var cluster = Objects.requireNonNull(clusterSet.clusters().get(remote.cluster()));
             var subject = ExportedEdge.subject(cluster.name(), remote.uid());
             for (var connector : cluster.connectors()) {

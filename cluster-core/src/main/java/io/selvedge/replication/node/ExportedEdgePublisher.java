@@ -11,8 +11,8 @@ import io.selvedge.model.Subject;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.RemoteEdges;
-import io.selvedge.replication.trust.TrustedCluster;
+import io.selvedge.replication.trust.RemoteEdgeRecordReader;
+import io.selvedge.replication.trust.TrustedMemberCluster;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -87,7 +87,7 @@ final class ExportedEdgePublisher {
     }
 
     /** Returns whether an edge in a shared Community may have another description. */
-    private static boolean mayDiffer(View before, View view, TrustedCluster home) {
+    private static boolean mayDiffer(View before, View view, TrustedMemberCluster home) {
         if (!home.equals(before.clusterSet().own())) {
             return true;
         }
@@ -101,17 +101,17 @@ final class ExportedEdgePublisher {
                                 .anyMatch(members -> members.contains(grant.payload().name())));
     }
 
-    private static SortedMap<Subject, ExportedEdge> describe(View view, TrustedCluster home) {
+    private static SortedMap<Subject, ExportedEdge> describe(View view, TrustedMemberCluster home) {
         var edges = new TreeMap<Subject, ExportedEdge>();
-        var shared = RemoteEdges.edgesIn(home.admission().communities());
+        var shared = RemoteEdgeRecordReader.edgesIn(home.admission().communities());
         if (!shared.isEmpty()) {
             view.grants()
                     .forEach((node, trusted) -> {
                         var grant = trusted.payload();
                         if (grant.isEdge()
                                 && shared.contains(grant.name())
-                                && RemoteEdges.tunnelsOf(view, node) != null) {
-                            var edge = RemoteEdges.describe(view, node, grant);
+                                && RemoteEdgeRecordReader.tunnelsOf(view, node) != null) {
+                            var edge = RemoteEdgeRecordReader.describe(view, node, grant);
                             edges.put(ExportedEdge.subject(home.name(), edge.name()), edge);
                         }
                     });

@@ -12,7 +12,7 @@ import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -91,7 +91,7 @@ final class LanAnnouncementCodec {
                 }
             }
             return new Parsed(node, records);
-        } catch (MalformedRecord malformed) {
+        } catch (MalformedRecordException malformed) {
             return new Invalid(String.valueOf(malformed.getMessage()));
         }
     }

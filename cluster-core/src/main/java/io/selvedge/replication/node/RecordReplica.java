@@ -57,7 +57,7 @@ public final class RecordReplica {
     private final Gossip gossip;
     private final DatagramAuthenticator gate;
     private final LocalRecordPublisher own;
-    private final LocalRecordSource localRecords;
+    private final LocalRecordProducer localRecords;
     private final SigningKeyCloneDetector duplicateKeyGuard = new SigningKeyCloneDetector();
     private final AuthorityHandover handover;
     private final ServiceReader services = new ServiceReader();
@@ -112,7 +112,7 @@ public final class RecordReplica {
                         new RecordVersionAllocator(
                                 above,
                                 upTo -> effects.add(new ReplicaEffect.ReserveVersions(upTo))));
-        this.localRecords = new LocalRecordSource(own, self.subject());
+        this.localRecords = new LocalRecordProducer(own, self.subject());
         this.handover = new AuthorityHandover(self.subject(), self.root());
         Consumer<String> onMalformed =
                 problem ->
@@ -141,7 +141,7 @@ public final class RecordReplica {
     /**
      * Returns the view from which the node must derive its plan. It differs from {@link #view} only
      * on a connector whose cluster has just left its cluster set, and which retains its tunnels for
-     * {@value ClusterGossip#LEAVE_TICKS} ticks in order to announce that.
+     * {@value ClusterSetGossip#LEAVE_TICKS} ticks in order to announce that.
      */
     public View viewForPlanning() {
         return clusterSet.viewForPlanning();
@@ -208,9 +208,10 @@ public final class RecordReplica {
      */
     public List<ReplicaEffect> start(
             Collection<SignedRecord> enrollment, Instant now, RandomGenerator random) {
-        gossip(new Gossip.Subscribed(view.subscriptions(self.subject())), now, random);
+        gossip(new Gossip.SubscriptionsChanged(view.subscriptions(self.subject())), now, random);
         gossip(
-                new Gossip.GarbageFound(GarbageRecordFinder.all(records(), view), this::isGarbage),
+                new Gossip.GarbageRecordsFound(
+                        GarbageRecordFinder.all(records(), view), this::isGarbage),
                 now,
                 random);
         publish(enrollment, now, random);
@@ -224,7 +225,8 @@ public final class RecordReplica {
         switch (input) {
             case ReplicaInput.Tick _ -> tick(now, random);
             case ReplicaInput.Datagram(var from, var bytes) -> receive(from, bytes, now, random);
-            case ReplicaInput.DirectPathLeft(var peer) -> send(peer, new GossipMessage.Detour());
+            case ReplicaInput.FellBackToRelay(var peer) ->
+                    send(peer, new GossipMessage.RelayFallbackNotice());
             case ReplicaInput.QueueOverflowed(var datagrams) ->
                     effects.countRejections(RejectionReason.QUEUE_FULL, datagrams);
             case ReplicaInput.AnnouncementReceived(var announcement) ->
@@ -243,12 +245,12 @@ public final class RecordReplica {
                 }
                 writeOwn(now, random);
             }
-            case ReplicaInput.Published(var records) -> publish(records, now, random);
+            case ReplicaInput.RecordsPublished(var records) -> publish(records, now, random);
             case ReplicaInput.ExportsChanged(var parts) ->
                     clusterSet.setExports(parts, now, random);
             case ReplicaInput.RemoteConnectorsChanged(var addresses) ->
                     clusterSet.setRemoteConnectors(addresses, now, random);
-            case ReplicaInput.RemoteDatagram(var from, var bytes) ->
+            case ReplicaInput.RemoteClusterDatagram(var from, var bytes) ->
                     clusterSet.receive(from, bytes, now, random);
             case ReplicaInput.LocalRecordChanged(PodAddresses addresses) -> {
                 podAddresses.set(addresses);
@@ -281,7 +283,7 @@ public final class RecordReplica {
     private void publish(Collection<SignedRecord> records, Instant now, RandomGenerator random) {
         fromTrustedSource = true;
         gossip(
-                new Gossip.Published(
+                new Gossip.RecordsPublished(
                         records.stream()
                                 .filter(record -> !record.scope().spansClusters())
                                 .toList()),
@@ -327,12 +329,12 @@ public final class RecordReplica {
 
     private void deleteGarbage(List<SignedRecord> garbage, Instant now, RandomGenerator random) {
         if (!garbage.isEmpty()) {
-            gossip(new Gossip.GarbageFound(garbage, this::isGarbage), now, random);
+            gossip(new Gossip.GarbageRecordsFound(garbage, this::isGarbage), now, random);
         }
     }
 
     /** Connects the replication of the cluster set to this replica's view and gossip. */
-    private final class ClusterSetAdapter implements ClusterSetReplicator.Replica {
+    private final class ClusterSetAdapter implements ClusterSetReplicator.ReplicaAccess {
         @Override
         public View view() {
             return view;
@@ -375,7 +377,10 @@ public final class RecordReplica {
         switch (duplicateKeyGuard.tick()) {
             case SigningKeyCloneDetector.Wait _ -> {}
             case SigningKeyCloneDetector.Republish(var seen) ->
-                    gossip(new Gossip.Published(own.supersede(records(), seen)), now, random);
+                    gossip(
+                            new Gossip.RecordsPublished(own.supersede(records(), seen)),
+                            now,
+                            random);
             case SigningKeyCloneDetector.StopPublishing(var seen) ->
                     effects.add(new ReplicaEffect.DuplicateIdentity(seen));
         }
@@ -397,10 +402,12 @@ public final class RecordReplica {
         switch (gate.admit(view, from, bytes, now)) {
             case DatagramAuthenticator.Rejected(var cause, var detail) ->
                     effects.reject(from.toString(), cause, detail);
-            case DatagramAuthenticator.Admitted(var node, GossipMessage.Detour _) ->
-                    effects.add(new ReplicaEffect.PeerLeftDirectPath(node));
-            case DatagramAuthenticator.Admitted(var node, var message) -> {
-                gossip(new Gossip.Received(node, message), now, random);
+            case DatagramAuthenticator.Authenticated(
+                            var node,
+                            GossipMessage.RelayFallbackNotice _) ->
+                    effects.add(new ReplicaEffect.PeerFellBackToRelay(node));
+            case DatagramAuthenticator.Authenticated(var node, var message) -> {
+                gossip(new Gossip.MessageReceived(node, message), now, random);
                 if (effects.hasRejected(RejectionReason.RATE)) {
                     gate.penalize(view, node, message, this::isNew);
                 }
@@ -465,7 +472,7 @@ public final class RecordReplica {
         if (records.isEmpty() || duplicateKeyGuard.isDuplicateDetected()) {
             return false;
         }
-        gossip(new Gossip.Published(records), now, random);
+        gossip(new Gossip.RecordsPublished(records), now, random);
         return true;
     }
 
@@ -476,12 +483,13 @@ public final class RecordReplica {
     private void gossip(Gossip.Input input, Instant now, RandomGenerator random) {
         for (var effect : gossip.on(input, now, random)) {
             switch (effect) {
-                case Gossip.Stored(var records) -> {
+                case Gossip.RecordsStored(var records) -> {
                     effects.add(new ReplicaEffect.Store(records));
                     records.forEach(this::markChanged);
-                    clusterSet.onStored(records, input instanceof Gossip.Received, now, random);
+                    clusterSet.onStored(
+                            records, input instanceof Gossip.MessageReceived, now, random);
                 }
-                case Gossip.Dropped(var records) -> {
+                case Gossip.RecordsDropped(var records) -> {
                     effects.add(new ReplicaEffect.Delete(records));
                     records.forEach(this::markChanged);
                     clusterSet.onDeleted(records);
@@ -535,7 +543,7 @@ public final class RecordReplica {
                                 entry -> !new RecordType(entry.type()).isPolicy());
         var announcement = LanAnnouncementCodec.of(ownScope, view);
         if (announcement != null) {
-            effects.add(new ReplicaEffect.Announce(announcement));
+            effects.add(new ReplicaEffect.AnnounceOnLan(announcement));
         }
     }
 
@@ -553,7 +561,10 @@ public final class RecordReplica {
             changed.clear();
             view = view.update(stored);
             ownRecordsDirty = true;
-            gossip(new Gossip.Subscribed(view.subscriptions(self.subject())), now, random);
+            gossip(
+                    new Gossip.SubscriptionsChanged(view.subscriptions(self.subject())),
+                    now,
+                    random);
             deleteGarbage(
                     GarbageRecordFinder.since(before, stored.keySet(), records(), view),
                     now,

@@ -33,7 +33,7 @@ public sealed interface ReplicaEffect {
     record Send(IpAddress to, Bytes datagram) implements ReplicaEffect {}
 
     /** Sends a datagram from this connector's control address to that of a remote connector. */
-    record SendRemote(IpAddress to, Bytes datagram) implements ReplicaEffect {}
+    record SendToRemoteCluster(IpAddress to, Bytes datagram) implements ReplicaEffect {}
 
     /**
      * Closes the socket for gossip between clusters, and opens a new socket unless the address is
@@ -43,7 +43,7 @@ public sealed interface ReplicaEffect {
     record BindControlAddress(@Nullable IpAddress address) implements ReplicaEffect {}
 
     /** Broadcasts this node's announcement on the LAN. */
-    record Announce(Bytes announcement) implements ReplicaEffect {}
+    record AnnounceOnLan(Bytes announcement) implements ReplicaEffect {}
 
     /** Provides the new view after the stored records changed. */
     record ViewUpdated(View view) implements ReplicaEffect {}
@@ -77,5 +77,5 @@ public sealed interface ReplicaEffect {
     record DuplicateIdentity(RecordVersion seen) implements ReplicaEffect {}
 
     /** Signals that a peer has stopped using its direct path to this node. */
-    record PeerLeftDirectPath(Subject peer) implements ReplicaEffect {}
+    record PeerFellBackToRelay(Subject peer) implements ReplicaEffect {}
 }

@@ -70,7 +70,9 @@ final class ReplicaEffectQueue {
      */
     Bytes sign(GossipMessage message) {
         return switch (message) {
-            case GossipMessage.Summary _, GossipMessage.Agreed _, GossipMessage.Detour _ ->
+            case GossipMessage.Summary _,
+                    GossipMessage.SummaryMatched _,
+                    GossipMessage.RelayFallbackNotice _ ->
                     signed.get(message, body -> SignedDatagram.sign(signer, body));
             default ->
                     signedThisInput.computeIfAbsent(

@@ -55,7 +55,7 @@ public sealed interface ReplicaInput {
 
     /**
      * Provides a payload that this node should publish about itself, such as its {@link
-     * io.selvedge.model.LocalPods}.
+     * io.selvedge.model.LocalServicePods}.
      */
     record LocalRecordChanged(Payload payload) implements ReplicaInput {}
 
@@ -75,14 +75,14 @@ public sealed interface ReplicaInput {
     }
 
     /** Delivers a datagram that arrived at this connector's control address. */
-    record RemoteDatagram(IpAddress from, Bytes bytes) implements ReplicaInput {}
+    record RemoteClusterDatagram(IpAddress from, Bytes bytes) implements ReplicaInput {}
 
     /**
      * Delivers records from a trusted source: the node's enrollment or an authority in the same
      * process.
      */
-    record Published(Collection<SignedRecord> records) implements ReplicaInput {
-        public Published {
+    record RecordsPublished(Collection<SignedRecord> records) implements ReplicaInput {
+        public RecordsPublished {
             records = List.copyOf(records);
         }
     }
@@ -90,5 +90,5 @@ public sealed interface ReplicaInput {
     /**
      * Signals that this node has stopped using its direct path to a peer, which must be notified.
      */
-    record DirectPathLeft(Subject peer) implements ReplicaInput {}
+    record FellBackToRelay(Subject peer) implements ReplicaInput {}
 }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.policy;
 
-import io.selvedge.model.PolicyBucket;
+import io.selvedge.model.PolicySnapshotBucket;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ public final class BucketedMap<K, V> extends AbstractMap<K, V> {
     }
 
     static <K, V> BucketedMap<K, V> empty() {
-        return new BucketedMap<>(Collections.nCopies(PolicyBucket.COUNT, Map.of()), 0);
+        return new BucketedMap<>(Collections.nCopies(PolicySnapshotBucket.COUNT, Map.of()), 0);
     }
 
     /** Returns the keys that were added, removed or given another value. Accepts any two maps. */
@@ -41,7 +41,7 @@ public final class BucketedMap<K, V> extends AbstractMap<K, V> {
             return keys;
         }
         if (before instanceof BucketedMap<K, V> one && after instanceof BucketedMap<K, V> other) {
-            for (int i = 0; i < PolicyBucket.COUNT; i++) {
+            for (int i = 0; i < PolicySnapshotBucket.COUNT; i++) {
                 if (one.buckets.get(i) != other.buckets.get(i)) {
                     addChangedKeys(one.buckets.get(i), other.buckets.get(i), keys);
                 }
@@ -96,7 +96,7 @@ public final class BucketedMap<K, V> extends AbstractMap<K, V> {
     }
 
     private static int bucketOf(Object key) {
-        return PolicyBucket.bucketOf(key.toString());
+        return PolicySnapshotBucket.bucketOf(key.toString());
     }
 
     @Override

@@ -5,8 +5,8 @@ package io.selvedge.replication.policy;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.PodIdentity;
-import io.selvedge.model.PolicyBucket;
-import io.selvedge.model.PolicyIndex;
+import io.selvedge.model.PolicySnapshotBucket;
+import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
@@ -15,7 +15,7 @@ import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.PolicyCodec;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -66,20 +66,20 @@ final class PolicySnapshotReader {
     private final List<SignedRecord> added = new ArrayList<>();
     private final Set<Bytes> removed = new LinkedHashSet<>();
 
-    private record Index(SignedRecord record, PolicyIndex payload) {
+    private record Index(SignedRecord record, PolicySnapshotIndex payload) {
         RecordPublicKey writer() {
             return record.header().writer();
         }
     }
 
-    private record BucketId(RecordPublicKey writer, int number, PolicyIndex.Entry entry) {
+    private record BucketId(RecordPublicKey writer, int number, PolicySnapshotIndex.Entry entry) {
         boolean isIn(Index index) {
             return index.writer().equals(writer)
                     && entry.equals(index.payload().buckets().get(number));
         }
     }
 
-    private record Bucket(List<SignedRecord> records, PolicyBucket.Content content) {}
+    private record Bucket(List<SignedRecord> records, PolicySnapshotBucket.Content content) {}
 
     PolicySnapshotReader(String cluster, Consumer<String> problems) {
         this.cluster = cluster;
@@ -183,12 +183,15 @@ final class PolicySnapshotReader {
 
     private RecordSlot indexSlot(RecordPublicKey writer) {
         return new RecordSlot(
-                PolicyIndex.SCOPE, RecordType.POLICY_INDEX, PolicyIndex.subject(cluster), writer);
+                PolicySnapshotIndex.SCOPE,
+                RecordType.POLICY_INDEX,
+                PolicySnapshotIndex.subject(cluster),
+                writer);
     }
 
     private @Nullable Index index(RecordSet stored, RecordPublicKey writer) {
         var records = stored.records(indexSlot(writer));
-        if (PolicyReader.payload(records) instanceof PolicyIndex index) {
+        if (PolicyReader.payload(records) instanceof PolicySnapshotIndex index) {
             return new Index(records.getFirst(), index);
         }
         if (!records.isEmpty()) {
@@ -210,7 +213,7 @@ final class PolicySnapshotReader {
         var inUse =
                 current != null && current.writer().equals(index.writer())
                         ? current.payload().buckets()
-                        : Map.<Integer, PolicyIndex.Entry>of();
+                        : Map.<Integer, PolicySnapshotIndex.Entry>of();
         var replacements = new HashMap<Integer, Bucket>();
         boolean complete = true;
         for (var each : index.payload().buckets().entrySet()) {
@@ -221,7 +224,7 @@ final class PolicySnapshotReader {
             }
             var id = new BucketId(index.writer(), number, entry);
             var bucket = pending.get(id);
-            if (bucket == null && changed.test(PolicyBucket.scope(number))) {
+            if (bucket == null && changed.test(PolicySnapshotBucket.scope(number))) {
                 bucket = bucket(stored, index.writer(), number, entry);
             }
             if (bucket == null) {
@@ -241,7 +244,7 @@ final class PolicySnapshotReader {
         var payload = index.payload();
         for (int number : List.copyOf(hashes.keySet())) {
             if (!payload.buckets().containsKey(number)) {
-                replace(number, PolicyBucket.Content.EMPTY, List.of());
+                replace(number, PolicySnapshotBucket.Content.EMPTY, List.of());
             }
         }
         replacements.forEach(
@@ -262,7 +265,8 @@ final class PolicySnapshotReader {
                         pods);
     }
 
-    private void replace(int number, PolicyBucket.Content content, List<SignedRecord> records) {
+    private void replace(
+            int number, PolicySnapshotBucket.Content content, List<SignedRecord> records) {
         policies = policies.withBucket(number, content.policies());
         namespaces = namespaces.withBucket(number, content.namespaces());
         pods = pods.withBucket(number, content.pods());
@@ -277,22 +281,22 @@ final class PolicySnapshotReader {
 
     /** Returns a bucket, or null if its stored parts do not have the expected content. */
     private @Nullable Bucket bucket(
-            RecordSet stored, RecordPublicKey writer, int number, PolicyIndex.Entry entry) {
+            RecordSet stored, RecordPublicKey writer, int number, PolicySnapshotIndex.Entry entry) {
         var records = new ArrayList<SignedRecord>();
         var pieces = new ArrayList<Bytes>();
         for (int part = 0; part < entry.parts(); part++) {
-            var key = new PolicyBucket(number, part, Bytes.EMPTY);
+            var key = new PolicySnapshotBucket(number, part, Bytes.EMPTY);
             var found =
                     stored.records(
                             new RecordSlot(key.scope(), key.type(), key.subject(cluster), writer));
-            if (!(PolicyReader.payload(found) instanceof PolicyBucket payload)) {
+            if (!(PolicyReader.payload(found) instanceof PolicySnapshotBucket payload)) {
                 return null;
             }
             records.addAll(found);
             pieces.add(payload.data());
         }
         var data = Bytes.concat(pieces).toArray();
-        if (!PolicyIndex.Entry.of(entry.parts(), data).equals(entry)) {
+        if (!PolicySnapshotIndex.Entry.of(entry.parts(), data).equals(entry)) {
             return null;
         }
         try {
@@ -302,11 +306,11 @@ final class PolicySnapshotReader {
                             content.namespaces().keySet(),
                             content.pods().keySet())
                     .flatMap(Set::stream)
-                    .allMatch(key -> PolicyBucket.bucketOf(key) == number)) {
+                    .allMatch(key -> PolicySnapshotBucket.bucketOf(key) == number)) {
                 return new Bucket(records, content);
             }
             problems.accept("policy bucket %d has an object of another bucket".formatted(number));
-        } catch (MalformedRecord malformed) {
+        } catch (MalformedRecordException malformed) {
             problems.accept(
                     "failed to decode policy bucket %d: %s"
                             .formatted(number, malformed.getMessage()));

@@ -20,6 +20,6 @@ public interface SignatureVerifier {
     default boolean verify(SignedRecord record) {
         return verify(record.header().writer(), record.body(), record.signature())
                 && ProofOfPossession.isValidOrAbsent(record, this)
-                && EmbeddedTrust.isValidOrAbsent(record, this);
+                && EmbeddedTrustBundleReader.isValidOrAbsent(record, this);
     }
 }

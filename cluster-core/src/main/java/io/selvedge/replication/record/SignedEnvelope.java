@@ -5,7 +5,7 @@ package io.selvedge.replication.record;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.wire.GossipCodec;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.RecordCodec;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -61,12 +61,12 @@ public final class SignedEnvelope {
     /**
      * Parses a datagram without verifying its signature.
      *
-     * @throws MalformedRecord if the datagram is larger than {@link #SIZE_MAX} or is not a valid
-     *     envelope
+     * @throws MalformedRecordException if the datagram is larger than {@link #SIZE_MAX} or is not a
+     *     valid envelope
      */
-    public static SignedEnvelope parse(Kind kind, Bytes datagram) throws MalformedRecord {
+    public static SignedEnvelope parse(Kind kind, Bytes datagram) throws MalformedRecordException {
         if (datagram.size() > SIZE_MAX) {
-            throw new MalformedRecord(
+            throw new MalformedRecordException(
                     "datagram",
                     "has %d bytes; the limit is %d".formatted(datagram.size(), SIZE_MAX));
         }

@@ -8,7 +8,7 @@ import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.wire.GossipMessage;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.RecordCodec;
 import java.util.Optional;
 
@@ -32,7 +32,7 @@ public final class SignedRecord {
     }
 
     /** Parses the encoding produced by {@link #bytes}. Does not verify the signature. */
-    public static SignedRecord parse(Bytes bytes) throws MalformedRecord {
+    public static SignedRecord parse(Bytes bytes) throws MalformedRecordException {
         var parts = RecordCodec.parse(bytes);
         return new SignedRecord(parts.header(), parts.body(), parts.signature());
     }
@@ -97,7 +97,7 @@ public final class SignedRecord {
         try {
             var payload = RecordCodec.payloadOf(header.type(), body);
             return Optional.ofNullable(payload).map(decoded -> new DecodedRecord(header, decoded));
-        } catch (MalformedRecord malformed) {
+        } catch (MalformedRecordException malformed) {
             return Optional.empty();
         }
     }

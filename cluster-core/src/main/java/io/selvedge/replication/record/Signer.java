@@ -10,7 +10,7 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.RecordCodec;
 
 /**
@@ -64,7 +64,7 @@ public interface Signer {
         var body = RecordCodec.body(header, payload);
         try {
             return SignedRecord.parse(RecordCodec.record(body, sign(body)));
-        } catch (MalformedRecord malformed) {
+        } catch (MalformedRecordException malformed) {
             throw new IllegalArgumentException(
                     "other nodes would reject this record: " + malformed.getMessage(), malformed);
         }

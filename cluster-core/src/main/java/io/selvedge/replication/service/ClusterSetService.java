@@ -6,7 +6,7 @@ import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.replication.service.GlobalService.ClusterEndpoint;
+import io.selvedge.replication.service.GlobalService.ExportedEndpoint;
 import io.selvedge.replication.service.GlobalService.Exporter;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -125,10 +125,10 @@ public record ClusterSetService(List<Exporter> exporters) {
 
     /**
      * Returns the endpoints of all exporters that their {@link #hasFamily IP families} permit.
-     * {@link ClusterEndpoint#target} leads each port only to the clusters that have its protocol
+     * {@link ExportedEndpoint#target} leads each port only to the clusters that have its protocol
      * and number.
      */
-    public List<ClusterEndpoint> endpoints() {
+    public List<ExportedEndpoint> endpoints() {
         return exporters.stream()
                 .flatMap(each -> each.endpoints().stream())
                 .filter(each -> hasFamily(each.exporter(), each.address()))

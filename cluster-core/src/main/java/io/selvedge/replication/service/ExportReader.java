@@ -14,7 +14,7 @@ import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ClusterSetView;
-import io.selvedge.replication.trust.TrustedCluster;
+import io.selvedge.replication.trust.TrustedMemberCluster;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the trusted exports from the stored records, skipping records that violate the {@link
- * ExportLimits}. It reads only changed records, and all exports of a cluster whose limits or
+ * ExportLimitCheck}. It reads only changed records, and all exports of a cluster whose limits or
  * connectors have changed. It omits the Services of a remote cluster that exceed {@link
- * ExportLimits#MAX_BACKENDS}. Endpoints get the addresses that work in this cluster. Not
+ * ExportLimitCheck#MAX_BACKENDS}. Endpoints get the addresses that work in this cluster. Not
  * thread-safe.
  */
 public final class ExportReader {
@@ -52,7 +52,7 @@ public final class ExportReader {
             AddressTranslation translation,
             SortedSet<String> namespaces,
             Map<String, RecordPublicKey> writers) {
-        static Limits of(TrustedCluster cluster, AddressTranslation translation) {
+        static Limits of(TrustedMemberCluster cluster, AddressTranslation translation) {
             var writers = new TreeMap<String, RecordPublicKey>();
             cluster.connectors().forEach(each -> writers.put(each.name(), each.recordKey()));
             return new Limits(
@@ -108,7 +108,7 @@ public final class ExportReader {
     private void applyBudget(String cluster) {
         withinBudget = withinBudget.without(cluster);
         long budget =
-                cluster.equals(clusterSet.self()) ? Long.MAX_VALUE : ExportLimits.MAX_BACKENDS;
+                cluster.equals(clusterSet.self()) ? Long.MAX_VALUE : ExportLimitCheck.MAX_BACKENDS;
         var omitted = new TreeSet<String>();
         exports.of(cluster)
                 .forEach((connector, services) -> {
@@ -124,7 +124,7 @@ public final class ExportReader {
                                             + " omits %d of those Services, such as %s: export fewer Services, ports or endpoints from %s")
                                     .formatted(
                                             cluster,
-                                            ExportLimits.MAX_BACKENDS,
+                                            ExportLimitCheck.MAX_BACKENDS,
                                             omitted.size(),
                                             omitted.first(),
                                             cluster));
@@ -176,7 +176,7 @@ public final class ExportReader {
         }
         if (record != null
                 && record.payload() instanceof ExportedService(var spec)
-                && ExportLimits.violation(record, clusterSet) == null) {
+                && ExportLimitCheck.violation(record, clusterSet) == null) {
             // A hostile writer can set fields that an export must not have.
             var isTombstone = spec.equals(ServiceSpec.tombstone(spec.namespace(), spec.name()));
             change.put(

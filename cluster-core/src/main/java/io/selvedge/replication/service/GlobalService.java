@@ -64,8 +64,8 @@ public record GlobalService(List<Exporter> exporters) {
             return spec.clusterIps().isEmpty();
         }
 
-        public List<ClusterEndpoint> endpoints() {
-            return spec.pods().stream().map(pod -> new ClusterEndpoint(this, pod)).toList();
+        public List<ExportedEndpoint> endpoints() {
+            return spec.pods().stream().map(pod -> new ExportedEndpoint(this, pod)).toList();
         }
 
         /** Returns the cluster's port with the same protocol and number, or null if it has none. */
@@ -93,13 +93,13 @@ public record GlobalService(List<Exporter> exporters) {
     }
 
     /** An endpoint with the cluster that exports it. */
-    public record ClusterEndpoint(Exporter exporter, ServiceSpec.Pod pod) {
+    public record ExportedEndpoint(Exporter exporter, ServiceSpec.Pod pod) {
         public IpAddress address() {
             return Objects.requireNonNull(pod.address(), "an exported endpoint has an address");
         }
 
         public boolean isReady() {
-            return pod.attributes().condition() == ServiceSpec.Condition.READY;
+            return pod.attributes().condition() == ServiceSpec.EndpointCondition.READY;
         }
 
         /** Returns the target port for a port of the global Service, or 0 if it is not served. */
@@ -144,7 +144,7 @@ public record GlobalService(List<Exporter> exporters) {
     }
 
     /** Returns the endpoints of the {@link #merged} exporters. */
-    public List<ClusterEndpoint> endpoints() {
+    public List<ExportedEndpoint> endpoints() {
         return merged().stream().flatMap(each -> each.endpoints().stream()).toList();
     }
 
@@ -249,7 +249,7 @@ public record GlobalService(List<Exporter> exporters) {
     }
 
     /** Returns the first non-empty set of: own cluster, own zone, own region, all endpoints. */
-    public static List<ClusterEndpoint> nearest(Collection<ClusterEndpoint> usable) {
+    public static List<ExportedEndpoint> nearest(Collection<ExportedEndpoint> usable) {
         var best =
                 usable.stream()
                         .map(each -> each.exporter().proximity())

@@ -3,13 +3,13 @@
 package io.selvedge.replication.service;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.trust.ClusterSetView;
-import io.selvedge.replication.trust.TrustedCluster;
+import io.selvedge.replication.trust.TrustedMemberCluster;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -40,7 +40,8 @@ public final class ImportedServices {
     private final SortedMap<String, Source> sources = new TreeMap<>();
 
     /** The chosen copy of a partner's exports. */
-    private record Source(TrustedCluster cluster, TrustedServices services, boolean reachable) {}
+    private record Source(
+            TrustedMemberCluster cluster, TrustedServices services, boolean reachable) {}
 
     /**
      * Creates the snapshot for a cluster as a whole, in which any connector may provide a route.
@@ -77,7 +78,7 @@ public final class ImportedServices {
                     reported.stream()
                             .sorted(Comparator.comparing(routes -> !routes.reaches(name)))
                             .flatMap(routes -> Stream.ofNullable(routes.clusters().get(name)))
-                            .map(ClusterRoutes.Route::connector)
+                            .map(RemoteClusterRoutes.Route::connector)
                             .filter(used ->
                                     partner.connectors().stream()
                                             .anyMatch(each -> each.name().equals(used)))
@@ -183,7 +184,7 @@ public final class ImportedServices {
         var own = clusterSet.own();
         return own == null
                 ? null
-                : ExportLimits.violation(local.withPods(List.of()), own.admission());
+                : ExportLimitCheck.violation(local.withPods(List.of()), own.admission());
     }
 
     private List<GlobalService.Exporter> exporters(
@@ -213,7 +214,7 @@ public final class ImportedServices {
                     || there == null
                     || own == null
                     || !isPublished.test(exported.spec())
-                    || exported.spec().ports().size() > ExportLimits.MAX_PORTS) {
+                    || exported.spec().ports().size() > ExportLimitCheck.MAX_PORTS) {
                 return;
             }
             var shared =

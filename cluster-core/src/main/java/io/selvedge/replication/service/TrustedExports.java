@@ -13,7 +13,7 @@ import java.util.TreeMap;
  *
  * @param copies the Services of each connector that exports any, by cluster and connector name
  * @param problems a warning for each cluster whose exports exceed {@link
- *     ExportLimits#MAX_BACKENDS}, by cluster name
+ *     ExportLimitCheck#MAX_BACKENDS}, by cluster name
  */
 public record TrustedExports(
         SortedMap<String, SortedMap<String, TrustedServices>> copies,

@@ -10,7 +10,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceRecordSplitter;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.RecordCodec;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -90,7 +90,7 @@ public final class TrustedServices {
                 return (ServiceSpec)
                         Objects.requireNonNull(
                                 RecordCodec.payload(RecordType.SERVICE_SPEC, payload));
-            } catch (MalformedRecord impossible) {
+            } catch (MalformedRecordException impossible) {
                 throw new IllegalStateException(
                         "failed to decode a locally encoded service", impossible);
             }

@@ -4,15 +4,15 @@ package io.selvedge.replication.trust;
 
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterMembership;
-import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.ClusterSetMembership;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.record.EmbeddedTrust;
+import io.selvedge.replication.record.EmbeddedTrustBundleReader;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -37,10 +37,10 @@ final class ClusterSetReader {
     private final Map<Scope, List<DecodedRecord>> stored;
     private final Payload.FabricSettings settings;
     private final RemoteCidrLimits limits;
-    private final SortedMap<String, TrustedCluster> clusters = new TreeMap<>();
+    private final SortedMap<String, TrustedMemberCluster> clusters = new TreeMap<>();
     private final SortedSet<Cidr> remoteCidrs = new TreeSet<>();
     private final SortedMap<String, String> problems = new TreeMap<>();
-    private final Map<String, ClusterAdmission> admitted = new TreeMap<>();
+    private final Map<String, ClusterSetAdmission> admitted = new TreeMap<>();
     private final Map<String, TrustedAuthorities> authorities = new TreeMap<>();
 
     /** The names of the trusted clusters by pod CIDR and control CIDR. The keys never overlap. */
@@ -55,7 +55,7 @@ final class ClusterSetReader {
     private ClusterSetReader(
             Map<Scope, List<DecodedRecord>> stored,
             Payload.FabricSettings settings,
-            ClusterMembership membership) {
+            ClusterSetMembership membership) {
         this.stored = stored;
         this.settings = settings;
         this.limits =
@@ -66,10 +66,10 @@ final class ClusterSetReader {
             Map<Scope, List<DecodedRecord>> stored,
             RecordPublicKey root,
             TrustedAuthorities trust,
-            View.@Nullable Trusted<Payload.FabricSettings> settings) {
+            View.@Nullable TrustedPayload<Payload.FabricSettings> settings) {
         var membership =
-                AuthorizedPayload.first(
-                        ClusterMembership.class, stored.getOrDefault(FABRIC, List.of()), trust);
+                UnresolvedAuthorityPayload.first(
+                        ClusterSetMembership.class, stored.getOrDefault(FABRIC, List.of()), trust);
         if (settings == null || membership == null) {
             return ClusterSetRules.NONE;
         }
@@ -88,16 +88,16 @@ final class ClusterSetReader {
                                 Cidr.merged(reader.remoteCidrs),
                                 new TreeMap<>());
         var owner =
-                new ClusterSetRules.Owner(
+                new ClusterSetRules.LocalCluster(
                         settings.payload().cluster(), membership.payload(), reader.limits);
         return new ClusterSetRules(clusterSet, trust, owner, reader.admitted, reader.authorities);
     }
 
-    private ClusterSetView read(ClusterMembership membership, RecordPublicKey root) {
+    private ClusterSetView read(ClusterSetMembership membership, RecordPublicKey root) {
         var self = settings.cluster();
         var admissions = admissions(membership);
         admissions.stream()
-                .map(AuthorizedPayload::payload)
+                .map(UnresolvedAuthorityPayload::payload)
                 .filter(each -> each.name().equals(self) && each.root().equals(root))
                 .forEach(each -> useTranslation(each.translation()));
         admissions.forEach(this::admit);
@@ -121,28 +121,29 @@ final class ClusterSetReader {
 
     private void failClosed(SortedSet<Cidr> cidrs) {
         cidrs.stream()
-                .limit(ClusterAdmission.MAX_BLOCKED_CIDRS)
+                .limit(ClusterSetAdmission.MAX_BLOCKED_CIDRS)
                 .filter(limits::permits)
                 .forEach(cidr -> remoteCidrs.add(cidr));
     }
 
     /** Returns the admission of each cluster, in the order of the control CIDRs. */
-    private List<AuthorizedPayload<ClusterAdmission>> admissions(ClusterMembership membership) {
+    private List<UnresolvedAuthorityPayload<ClusterSetAdmission>> admissions(
+            ClusterSetMembership membership) {
         var hostTrust = trustOf(membership.host(), membership.hostRoot());
         authorities.put(membership.host(), hostTrust);
-        var byName = new TreeMap<String, AuthorizedPayload<ClusterAdmission>>();
+        var byName = new TreeMap<String, UnresolvedAuthorityPayload<ClusterSetAdmission>>();
         for (var record : stored.getOrDefault(new Scope.ClusterSet(), List.of())) {
             var header = record.header();
             var priority = hostTrust.priority(record);
             if (priority != null
-                    && record.payload() instanceof ClusterAdmission admission
+                    && record.payload() instanceof ClusterSetAdmission admission
                     && header.subject()
                             .equals(
-                                    ClusterAdmission.subject(
+                                    ClusterSetAdmission.subject(
                                             membership.host(), admission.name()))) {
                 byName.merge(
                         admission.name(),
-                        new AuthorizedPayload<>(
+                        new UnresolvedAuthorityPayload<>(
                                 priority, header.subject(), header.version(), admission),
                         (a, b) -> a.compareTo(b) <= 0 ? a : b);
             }
@@ -150,7 +151,7 @@ final class ClusterSetReader {
         var names = new TreeSet<>(List.of(settings.cluster(), membership.host()));
         names.retainAll(byName.keySet());
         for (var name : byName.keySet()) {
-            if (names.size() == ClusterAdmission.MAX_CLUSTERS && !names.contains(name)) {
+            if (names.size() == ClusterSetAdmission.MAX_CLUSTERS && !names.contains(name)) {
                 problems.put(
                         name,
                         "host %s has published %d admissions, but nodes process only %d"
@@ -170,21 +171,21 @@ final class ClusterSetReader {
      * revoked authority cannot hide its revocation by omitting it from its own profile.
      */
     private TrustedAuthorities trustOf(String cluster, RecordPublicKey root) {
-        return trustOf(stored.getOrDefault(new Scope.OfCluster(cluster), List.of()), root);
+        return trustOf(stored.getOrDefault(new Scope.OfMemberCluster(cluster), List.of()), root);
     }
 
     static TrustedAuthorities trustOf(List<DecodedRecord> profiles, RecordPublicKey root) {
         var embedded = new ArrayList<DecodedRecord>();
         for (var record : profiles) {
-            if (record.payload() instanceof ClusterProfile profile) {
-                EmbeddedTrust.of(profile)
+            if (record.payload() instanceof MemberClusterProfile profile) {
+                EmbeddedTrustBundleReader.of(profile)
                         .forEach(each -> RevokedKeyExtractor.decode(each).ifPresent(embedded::add));
             }
         }
         return TrustedAuthorities.of(root, Map.of(FABRIC, embedded));
     }
 
-    private void admit(AuthorizedPayload<ClusterAdmission> claim) {
+    private void admit(UnresolvedAuthorityPayload<ClusterSetAdmission> claim) {
         var published = claim.payload();
         var name = published.name();
         var trust = trustOf(name, published.root());
@@ -214,9 +215,9 @@ final class ClusterSetReader {
             return;
         }
         var profile =
-                AuthorizedPayload.first(
-                        ClusterProfile.class,
-                        stored.getOrDefault(new Scope.OfCluster(name), List.of()),
+                UnresolvedAuthorityPayload.first(
+                        MemberClusterProfile.class,
+                        stored.getOrDefault(new Scope.OfMemberCluster(name), List.of()),
                         trust);
         // This cluster's own tunnels end with its membership, so that they can still deliver its
         // last profile.
@@ -233,7 +234,7 @@ final class ClusterSetReader {
         claimedCidrs(admission).forEach(cidr -> owners.put(cidr, name));
         clusters.put(
                 name,
-                new TrustedCluster(
+                new TrustedMemberCluster(
                         admission,
                         published,
                         profile == null ? null : permitted(profile.payload(), published, remote),
@@ -251,7 +252,7 @@ final class ClusterSetReader {
         }
         var pairs = translation.pairs();
         var local = new TreeSet<Cidr>();
-        for (var cidr : exposed.stream().limit(ClusterAdmission.MAX_BLOCKED_CIDRS).toList()) {
+        for (var cidr : exposed.stream().limit(ClusterSetAdmission.MAX_BLOCKED_CIDRS).toList()) {
             pairs.stream()
                     .filter(pair -> cidr.contains(pair.exposed()))
                     .forEach(pair -> local.add(pair.local()));
@@ -267,7 +268,7 @@ final class ClusterSetReader {
      * Returns the reason why an address of a cluster would have two meanings here, or null. The
      * host assigns no such prefixes unless it is compromised.
      */
-    private @Nullable String translationConflict(ClusterAdmission published, boolean remote) {
+    private @Nullable String translationConflict(ClusterSetAdmission published, boolean remote) {
         for (var cidr : published.podCidrs()) {
             for (var alias : rejectedAliases.entrySet()) {
                 if (alias.getValue().overlaps(cidr)) {
@@ -291,7 +292,7 @@ final class ClusterSetReader {
         return null;
     }
 
-    private static SortedSet<Cidr> claimedCidrs(ClusterAdmission admission) {
+    private static SortedSet<Cidr> claimedCidrs(ClusterSetAdmission admission) {
         var cidrs = new TreeSet<>(admission.podCidrs());
         cidrs.add(admission.controlCidr());
         return Cidr.merged(cidrs);
@@ -301,10 +302,10 @@ final class ClusterSetReader {
      * The host rejects overlaps, but a compromised host must not make routes ambiguous or this
      * check slow.
      */
-    private @Nullable String conflictWithAdmitted(ClusterAdmission admission) {
-        if (admission.podCidrs().size() > ClusterAdmission.MAX_POD_CIDRS) {
+    private @Nullable String conflictWithAdmitted(ClusterSetAdmission admission) {
+        if (admission.podCidrs().size() > ClusterSetAdmission.MAX_POD_CIDRS) {
             return "the cluster has %d pod CIDRs, but the limit is %d"
-                    .formatted(admission.podCidrs().size(), ClusterAdmission.MAX_POD_CIDRS);
+                    .formatted(admission.podCidrs().size(), ClusterSetAdmission.MAX_POD_CIDRS);
         }
         for (var cidr : claimedCidrs(admission)) {
             var other = cidr.overlapIn(owners.navigableKeySet());
@@ -320,8 +321,8 @@ final class ClusterSetReader {
      * Returns a profile without the prefixes that are outside the cluster's pod CIDRs or exceed a
      * member's limit, and without an invalid zone or region. The prefixes have the local form.
      */
-    private ClusterProfile permitted(
-            ClusterProfile profile, ClusterAdmission admission, boolean remote) {
+    private MemberClusterProfile permitted(
+            MemberClusterProfile profile, ClusterSetAdmission admission, boolean remote) {
         var members = new TreeMap<String, SortedSet<Cidr>>();
         var ranges = Cidr.merged(admission.podCidrs());
         profile.members()
@@ -329,7 +330,7 @@ final class ClusterSetReader {
                     var permitted = new TreeSet<>(cidrs);
                     permitted.removeIf(
                             cidr -> ranges.stream().noneMatch(range -> range.contains(cidr)));
-                    while (permitted.size() > ClusterProfile.maxPrefixes(member)) {
+                    while (permitted.size() > MemberClusterProfile.maxPrefixes(member)) {
                         permitted.removeLast();
                     }
                     var local = translation.toLocal(permitted);
@@ -341,7 +342,7 @@ final class ClusterSetReader {
                                     : Cidr.intersection(
                                             local, Cidr.merged(settings.clusterCidrs())));
                 });
-        return new ClusterProfile(
+        return new MemberClusterProfile(
                 topology(profile.zone()),
                 topology(profile.region()),
                 List.of(),

@@ -3,15 +3,15 @@
 package io.selvedge.replication.trust;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterMembership;
-import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.ClusterSetMembership;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.record.EmbeddedTrust;
+import io.selvedge.replication.record.EmbeddedTrustBundleReader;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -37,8 +37,8 @@ public final class ClusterSetRules {
 
     private final ClusterSetView clusterSet;
     private final @Nullable TrustedAuthorities local;
-    private final @Nullable Owner owner;
-    private final Map<String, ClusterAdmission> admissions;
+    private final @Nullable LocalCluster owner;
+    private final Map<String, ClusterSetAdmission> admissions;
     private final Map<String, TrustedAuthorities> authorities;
 
     /**
@@ -53,7 +53,7 @@ public final class ClusterSetRules {
     private final Map<String, List<String>> localCommunities = new HashMap<>();
 
     /** The name of this node's cluster, its membership, which may have ended, and its limits. */
-    record Owner(String cluster, ClusterMembership membership, RemoteCidrLimits limits) {}
+    record LocalCluster(String cluster, ClusterSetMembership membership, RemoteCidrLimits limits) {}
 
     /**
      * Creates the rules.
@@ -64,8 +64,8 @@ public final class ClusterSetRules {
     ClusterSetRules(
             ClusterSetView clusterSet,
             @Nullable TrustedAuthorities local,
-            @Nullable Owner owner,
-            Map<String, ClusterAdmission> admissions,
+            @Nullable LocalCluster owner,
+            Map<String, ClusterSetAdmission> admissions,
             Map<String, TrustedAuthorities> authorities) {
         this.clusterSet = clusterSet;
         this.local = local;
@@ -89,7 +89,7 @@ public final class ClusterSetRules {
     }
 
     /** Returns this cluster's membership, which may have ended, or null if it never had one. */
-    public @Nullable ClusterMembership membership() {
+    public @Nullable ClusterSetMembership membership() {
         return owner == null ? null : owner.membership();
     }
 
@@ -115,7 +115,7 @@ public final class ClusterSetRules {
     }
 
     /** Returns the admission that the host has published for this cluster, even a removal. */
-    public @Nullable ClusterAdmission ownAdmission() {
+    public @Nullable ClusterSetAdmission ownAdmission() {
         return admissions.get(clusterSet.self());
     }
 
@@ -128,7 +128,7 @@ public final class ClusterSetRules {
     public boolean clusterMayRead(String reader, Scope scope) {
         return switch (scope) {
             case Scope.ClusterSet _ -> clusterSet.isMember();
-            case Scope.OfCluster(var name) -> isHost(name) || mayKnow(reader, name);
+            case Scope.OfMemberCluster(var name) -> isHost(name) || mayKnow(reader, name);
             case Scope.OfExports(var name) -> mayKnow(reader, name);
             default -> false;
         };
@@ -155,7 +155,7 @@ public final class ClusterSetRules {
 
     private boolean isOwnProfile(Scope scope) {
         return owner != null
-                && scope instanceof Scope.OfCluster(var name)
+                && scope instanceof Scope.OfMemberCluster(var name)
                 && name.equals(owner.cluster());
     }
 
@@ -164,7 +164,7 @@ public final class ClusterSetRules {
         return clusterSet.isMember()
                 && switch (scope) {
                     case Scope.ClusterSet _ -> true;
-                    case Scope.OfCluster(var name) ->
+                    case Scope.OfMemberCluster(var name) ->
                             isHost(name) || isOwnProfile(scope) || sharesCommunity(edge, name);
                     case Scope.OfExports(var name) -> sharesCommunity(edge, name);
                     default -> false;
@@ -188,9 +188,9 @@ public final class ClusterSetRules {
                 new ArrayList<Scope>(
                         List.of(
                                 new Scope.ClusterSet(),
-                                new Scope.OfCluster(clusterSet.host()),
-                                new Scope.OfCluster(clusterSet.self())));
-        admissions.keySet().forEach(name -> scopes.add(new Scope.OfCluster(name)));
+                                new Scope.OfMemberCluster(clusterSet.host()),
+                                new Scope.OfMemberCluster(clusterSet.self())));
+        admissions.keySet().forEach(name -> scopes.add(new Scope.OfMemberCluster(name)));
         clusterSet.clusters().values().stream()
                 .filter(cluster -> cluster.profile() != null)
                 .forEach(cluster -> scopes.add(new Scope.OfExports(cluster.name())));
@@ -210,14 +210,14 @@ public final class ClusterSetRules {
             return false;
         }
         return switch (record.payload()) {
-            case ClusterAdmission admission ->
+            case ClusterSetAdmission admission ->
                     header.scope() instanceof Scope.ClusterSet
                             && header.subject()
-                                    .equals(ClusterAdmission.subject(cluster, admission.name()))
+                                    .equals(ClusterSetAdmission.subject(cluster, admission.name()))
                             && isAuthority(cluster, header.writer());
-            case ClusterProfile profile ->
-                    header.scope() instanceof Scope.OfCluster
-                            && header.subject().equals(ClusterProfile.subject(cluster))
+            case MemberClusterProfile profile ->
+                    header.scope() instanceof Scope.OfMemberCluster
+                            && header.subject().equals(MemberClusterProfile.subject(cluster))
                             && (isOwnProfile(header.scope())
                                     ? isAuthority(cluster, header.writer())
                                     : provesItself(record, profile, stored)
@@ -228,7 +228,7 @@ public final class ClusterSetRules {
     }
 
     private String signingCluster(Scope scope) {
-        return scope instanceof Scope.OfCluster(var name) ? name : clusterSet.host();
+        return scope instanceof Scope.OfMemberCluster(var name) ? name : clusterSet.host();
     }
 
     private boolean isAuthority(String cluster, RecordPublicKey key) {
@@ -242,7 +242,7 @@ public final class ClusterSetRules {
      * are added to those that are known, and whether the profile revokes only keys of its cluster.
      */
     private boolean provesItself(
-            DecodedRecord record, ClusterProfile profile, List<DecodedRecord> stored) {
+            DecodedRecord record, MemberClusterProfile profile, List<DecodedRecord> stored) {
         var known = authorities.get(record.header().subject().cluster());
         if (known == null) {
             return false;
@@ -252,7 +252,7 @@ public final class ClusterSetRules {
         profiles.add(record);
         var trust = ClusterSetReader.trustOf(profiles, known.root());
         return trust.isUnconstrained(record.header().writer())
-                && EmbeddedTrust.of(profile).stream()
+                && EmbeddedTrustBundleReader.of(profile).stream()
                         .flatMap(each -> RevokedKeyExtractor.decode(each).stream())
                         .allMatch(each ->
                                 !(each.payload() instanceof Payload.Revocation revocation)
@@ -261,7 +261,7 @@ public final class ClusterSetRules {
     }
 
     /** The host is exempt, because its own admission is trusted only through its profile. */
-    private boolean claimsOnlyOwnPrefixes(String cluster, ClusterProfile profile) {
+    private boolean claimsOnlyOwnPrefixes(String cluster, MemberClusterProfile profile) {
         var admission = admissions.get(cluster);
         return isHost(cluster)
                 || (admission != null
@@ -287,7 +287,7 @@ public final class ClusterSetRules {
         if (isHost(cluster)) {
             var trust = authorities.get(cluster);
             boolean hasProfile = trust != null && trust.unconstrained().size() > 1;
-            return (hasProfile || scope instanceof Scope.OfCluster)
+            return (hasProfile || scope instanceof Scope.OfMemberCluster)
                     && !isAuthority(cluster, writer);
         }
         return admissions.containsKey(cluster)

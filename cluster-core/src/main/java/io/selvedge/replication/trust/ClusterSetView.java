@@ -17,10 +17,11 @@ import org.jspecify.annotations.Nullable;
  * The trusted state of the cluster set that a node's cluster belongs to. Like {@link View}, it
  * depends only on the stored records.
  *
- * <p>Trust forms a chain. The cluster's own {@link ClusterMembership} names the host's root key.
- * The host's authorities sign each {@link ClusterAdmission}, which names that cluster's root key.
- * That cluster's authorities sign its {@link ClusterProfile}, which names its connectors. Each
- * cluster's keys and revocations are evaluated separately, so they cannot affect another cluster.
+ * <p>Trust forms a chain. The cluster's own {@link ClusterSetMembership} names the host's root key.
+ * The host's authorities sign each {@link ClusterSetAdmission}, which names that cluster's root
+ * key. That cluster's authorities sign its {@link MemberClusterProfile}, which names its
+ * connectors. Each cluster's keys and revocations are evaluated separately, so they cannot affect
+ * another cluster.
  *
  * <p>All pod addresses have the form that works in this cluster; see {@link #translation}.
  *
@@ -35,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 public record ClusterSetView(
         String self,
         String host,
-        SortedMap<String, TrustedCluster> clusters,
+        SortedMap<String, TrustedMemberCluster> clusters,
         SortedSet<Cidr> remoteCidrs,
         SortedMap<String, String> problems) {
 
@@ -78,7 +79,7 @@ public record ClusterSetView(
     }
 
     /** Returns this node's cluster, or null if it is not admitted. */
-    public @Nullable TrustedCluster own() {
+    public @Nullable TrustedMemberCluster own() {
         return clusters.get(self);
     }
 
@@ -105,7 +106,7 @@ public record ClusterSetView(
     }
 
     /** Returns the other clusters that share a Community with this cluster. */
-    public List<TrustedCluster> partners() {
+    public List<TrustedMemberCluster> partners() {
         var own = own();
         return clusters.values().stream()
                 .filter(each ->

@@ -9,7 +9,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Subject;
-import io.selvedge.replication.trust.View.Trusted;
+import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -28,12 +28,14 @@ import org.jspecify.annotations.Nullable;
  * after it is shared.
  */
 final class GrantIndex {
-    private PersistentSortedMap<Subject, AuthorizedPayload<NodeGrant>> claims =
+    private PersistentSortedMap<Subject, UnresolvedAuthorityPayload<NodeGrant>> claims =
             PersistentSortedMap.empty();
-    private PersistentSortedMap<Subject, AuthorizedPayload<NodeGrant>> rejected =
+    private PersistentSortedMap<Subject, UnresolvedAuthorityPayload<NodeGrant>> rejected =
             PersistentSortedMap.empty();
-    private PersistentSortedMap<Subject, Trusted<NodeGrant>> trusted = PersistentSortedMap.empty();
-    private PersistentSortedMap<Subject, Trusted<NodeGrant>> cloud = PersistentSortedMap.empty();
+    private PersistentSortedMap<Subject, TrustedPayload<NodeGrant>> trusted =
+            PersistentSortedMap.empty();
+    private PersistentSortedMap<Subject, TrustedPayload<NodeGrant>> cloud =
+            PersistentSortedMap.empty();
     private PersistentSortedMap<IpAddress, Subject> addresses = PersistentSortedMap.empty();
     private PersistentSortedMap<RecordPublicKey, Subject> recordKeys = PersistentSortedMap.empty();
     private PersistentSortedMap<IkeKey, Subject> ikeKeys = PersistentSortedMap.empty();
@@ -61,9 +63,9 @@ final class GrantIndex {
      * Builds the index from published grants, at most one per node. If two grants conflict, only
      * the one with the higher priority is trusted.
      */
-    static GrantIndex of(Collection<AuthorizedPayload<NodeGrant>> claims) {
-        var all = new TreeMap<Subject, AuthorizedPayload<NodeGrant>>();
-        var accepted = new TreeMap<Subject, Trusted<NodeGrant>>();
+    static GrantIndex of(Collection<UnresolvedAuthorityPayload<NodeGrant>> claims) {
+        var all = new TreeMap<Subject, UnresolvedAuthorityPayload<NodeGrant>>();
+        var accepted = new TreeMap<Subject, TrustedPayload<NodeGrant>>();
         var addresses = new TreeMap<IpAddress, Subject>();
         var recordKeys = new TreeMap<RecordPublicKey, Subject>();
         var ikeKeys = new TreeMap<IkeKey, Subject>();
@@ -103,7 +105,7 @@ final class GrantIndex {
      * Returns a new index after the published grants of some nodes changed. Usually there are no
      * conflicts, and only those entries are replaced. Otherwise the whole index is rebuilt.
      */
-    GrantIndex with(Map<Subject, Optional<AuthorizedPayload<NodeGrant>>> changes) {
+    GrantIndex with(Map<Subject, Optional<UnresolvedAuthorityPayload<NodeGrant>>> changes) {
         var next = new GrantIndex(this);
         for (var change : changes.entrySet()) {
             var claim = change.getValue().orElse(null);
@@ -129,23 +131,23 @@ final class GrantIndex {
                         Stream.ofNullable(recordKeys.get(key)),
                         rejected.values().stream()
                                 .filter(claim -> claim.payload().recordKey().equals(key))
-                                .map(AuthorizedPayload::subject))
+                                .map(UnresolvedAuthorityPayload::subject))
                 .toList();
     }
 
-    @Nullable AuthorizedPayload<NodeGrant> claim(Subject node) {
+    @Nullable UnresolvedAuthorityPayload<NodeGrant> claim(Subject node) {
         return claims.get(node);
     }
 
-    PersistentSortedMap<Subject, Trusted<NodeGrant>> trusted() {
+    PersistentSortedMap<Subject, TrustedPayload<NodeGrant>> trusted() {
         return trusted;
     }
 
-    PersistentSortedMap<Subject, Trusted<NodeGrant>> cloud() {
+    PersistentSortedMap<Subject, TrustedPayload<NodeGrant>> cloud() {
         return cloud;
     }
 
-    @Nullable Trusted<NodeGrant> trusted(Subject node) {
+    @Nullable TrustedPayload<NodeGrant> trusted(Subject node) {
         return trusted.get(node);
     }
 
@@ -200,7 +202,8 @@ final class GrantIndex {
      * Replaces the published grant of a node. Returns false if the old or new grant conflicts with
      * another node's grant, in which case the whole index must be rebuilt.
      */
-    private boolean tryReplace(Subject subject, @Nullable AuthorizedPayload<NodeGrant> now) {
+    private boolean tryReplace(
+            Subject subject, @Nullable UnresolvedAuthorityPayload<NodeGrant> now) {
         var before = claims.get(subject);
         if (Objects.equals(before, now)) {
             return true;
@@ -222,7 +225,7 @@ final class GrantIndex {
      * Removes a published grant. Returns false if it had displaced a conflicting grant, which may
      * now be acceptable, so that the whole index must be rebuilt.
      */
-    private boolean tryRemove(AuthorizedPayload<NodeGrant> claim) {
+    private boolean tryRemove(UnresolvedAuthorityPayload<NodeGrant> claim) {
         var subject = claim.subject();
         claims = claims.with(subject, null);
         if (rejected.containsKey(subject)) {
@@ -235,7 +238,7 @@ final class GrantIndex {
         return !conflictsWithRejected(claim);
     }
 
-    private void accept(AuthorizedPayload<NodeGrant> claim) {
+    private void accept(UnresolvedAuthorityPayload<NodeGrant> claim) {
         var subject = claim.subject();
         var grant = claim.toTrusted();
         trusted = trusted.with(subject, grant);
@@ -256,7 +259,7 @@ final class GrantIndex {
         return !grant.isEdge() || grant.isConnectorOrAuthority();
     }
 
-    private boolean conflictsWithAccepted(AuthorizedPayload<NodeGrant> claim) {
+    private boolean conflictsWithAccepted(UnresolvedAuthorityPayload<NodeGrant> claim) {
         var grant = claim.payload();
         return addresses.containsKey(grant.fabricAddress())
                 || recordKeys.containsKey(grant.recordKey())
@@ -271,7 +274,7 @@ final class GrantIndex {
                 || (after != null && after.getKey().overlaps(cidr));
     }
 
-    private boolean conflictsWithRejected(AuthorizedPayload<NodeGrant> claim) {
+    private boolean conflictsWithRejected(UnresolvedAuthorityPayload<NodeGrant> claim) {
         return rejected.values().stream()
                 .anyMatch(other -> conflict(claim.payload(), other.payload()));
     }

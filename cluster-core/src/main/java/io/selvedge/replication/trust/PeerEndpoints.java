@@ -11,7 +11,7 @@ import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.trust.View.Trusted;
+import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -30,10 +30,10 @@ record PeerEndpoints(PersistentSortedMap<Subject, Location> locations) {
 
     /** The network location of one node. */
     record Location(
-            @Nullable Trusted<Endpoint> endpoint,
-            @Nullable Trusted<Observation> observation,
-            @Nullable Trusted<NatMapping> mapping,
-            @Nullable Trusted<ActiveConnectors> connectors) {
+            @Nullable TrustedPayload<Endpoint> endpoint,
+            @Nullable TrustedPayload<Observation> observation,
+            @Nullable TrustedPayload<NatMapping> mapping,
+            @Nullable TrustedPayload<ActiveConnectors> connectors) {
         static final Location UNKNOWN = new Location(null, null, null, null);
     }
 
@@ -45,7 +45,7 @@ record PeerEndpoints(PersistentSortedMap<Subject, Location> locations) {
             Collection<Subject> nodes,
             Map<Scope, List<DecodedRecord>> stored,
             GrantIndex grants,
-            NonUnderlayCidrs overlay) {
+            ReservedAddressMatcher overlay) {
         var changes = new TreeMap<Subject, @Nullable Location>();
         for (var node : nodes) {
             var records = stored.getOrDefault(new Scope.OfNode(node), List.of());
@@ -65,22 +65,22 @@ record PeerEndpoints(PersistentSortedMap<Subject, Location> locations) {
         return Objects.requireNonNullElse(locations.get(node), Location.UNKNOWN);
     }
 
-    private static @Nullable Trusted<Endpoint> endpointOf(
+    private static @Nullable TrustedPayload<Endpoint> endpointOf(
             Subject node,
             List<DecodedRecord> records,
             GrantIndex grants,
-            NonUnderlayCidrs overlay) {
+            ReservedAddressMatcher overlay) {
         var reported = selfReported(Endpoint.class, node, records, grants);
         return reported == null
                 ? null
-                : new Trusted<>(overlay.removeFrom(reported.payload()), reported.record());
+                : new TrustedPayload<>(overlay.removeFrom(reported.payload()), reported.record());
     }
 
-    private static @Nullable Trusted<NatMapping> mappingOf(
+    private static @Nullable TrustedPayload<NatMapping> mappingOf(
             Subject node,
             List<DecodedRecord> records,
             GrantIndex grants,
-            NonUnderlayCidrs overlay) {
+            ReservedAddressMatcher overlay) {
         var reported = selfReported(NatMapping.class, node, records, grants);
         return reported != null
                         && !reported.payload().address().isV6()
@@ -90,7 +90,7 @@ record PeerEndpoints(PersistentSortedMap<Subject, Location> locations) {
                 : null;
     }
 
-    private static <P extends Payload> @Nullable Trusted<P> selfReported(
+    private static <P extends Payload> @Nullable TrustedPayload<P> selfReported(
             Class<P> kind, Subject node, List<DecodedRecord> records, GrantIndex grants) {
         DecodedRecord newest = null;
         for (var record : records) {
@@ -104,21 +104,21 @@ record PeerEndpoints(PersistentSortedMap<Subject, Location> locations) {
         }
         return newest == null
                 ? null
-                : Trusted.of(kind.cast(newest.payload()), node, newest.header().version());
+                : TrustedPayload.of(kind.cast(newest.payload()), node, newest.header().version());
     }
 
-    private static @Nullable Trusted<Observation> observationOf(
+    private static @Nullable TrustedPayload<Observation> observationOf(
             Subject node,
             List<DecodedRecord> records,
-            @Nullable Trusted<ActiveConnectors> active,
+            @Nullable TrustedPayload<ActiveConnectors> active,
             GrantIndex grants,
-            NonUnderlayCidrs overlay) {
+            ReservedAddressMatcher overlay) {
         var order =
                 Comparator.<Subject, Boolean>comparing(each ->
                                 active != null && !active.payload().connectors().contains(each))
                         .thenComparing(Comparator.naturalOrder());
         Subject first = null;
-        Trusted<Observation> trusted = null;
+        TrustedPayload<Observation> trusted = null;
         for (var record : records) {
             if (record.payload() instanceof Observation observation
                     && !overlay.covers(observation.address())) {
@@ -129,7 +129,7 @@ record PeerEndpoints(PersistentSortedMap<Subject, Location> locations) {
                         && grant.payload().isConnector()
                         && (first == null || order.compare(author, first) < 0)) {
                     first = author;
-                    trusted = Trusted.of(observation, node, record.header().version());
+                    trusted = TrustedPayload.of(observation, node, record.header().version());
                 }
             }
         }

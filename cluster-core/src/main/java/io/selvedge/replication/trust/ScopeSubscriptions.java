@@ -52,7 +52,7 @@ public record ScopeSubscriptions(boolean all, SortedSet<Scope> scopes) {
             view.grants()
                     .forEach((candidate, other) -> {
                         if (other.payload().site().equals(own.site())
-                                || ScopeAcl.isSeparateAuthority(candidate, view)) {
+                                || ReadableScopes.isSeparateAuthority(candidate, view)) {
                             nodes.add(candidate);
                         }
                     });

@@ -3,8 +3,8 @@
 package io.selvedge.replication.trust;
 
 import io.selvedge.model.AuthorityConstraints;
-import io.selvedge.model.ClusterMembership;
-import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterSetMembership;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
@@ -94,10 +94,10 @@ public final class TrustedAuthorities {
         var subject = record.header().subject();
         return switch (record.payload()) {
             case FabricSettings _ -> scope.equals(FABRIC);
-            case ClusterMembership _ -> scope.equals(FABRIC);
-            case ClusterProfile _ ->
-                    scope.equals(new Scope.OfCluster(subject.cluster()))
-                            && subject.equals(ClusterProfile.subject(subject.cluster()));
+            case ClusterSetMembership _ -> scope.equals(FABRIC);
+            case MemberClusterProfile _ ->
+                    scope.equals(new Scope.OfMemberCluster(subject.cluster()))
+                            && subject.equals(MemberClusterProfile.subject(subject.cluster()));
             case Community community -> scope.equals(new Scope.OfCommunity(community.name()));
             case NodeGrant grant ->
                     scope.equals(new Scope.OfNode(subject))
@@ -245,7 +245,7 @@ public final class TrustedAuthorities {
 
     private void applySiteRevocations(
             List<DecodedRecord> revocations, Map<Scope, List<DecodedRecord>> stored) {
-        var holders = new HashMap<RecordPublicKey, AuthorizedPayload<NodeGrant>>();
+        var holders = new HashMap<RecordPublicKey, UnresolvedAuthorityPayload<NodeGrant>>();
         for (var scope : stored.values()) {
             for (var record : scope) {
                 if (record.payload() instanceof NodeGrant grant
@@ -255,7 +255,7 @@ public final class TrustedAuthorities {
                     if (priority != null
                             && header.scope().equals(new Scope.OfNode(header.subject()))) {
                         var claim =
-                                new AuthorizedPayload<>(
+                                new UnresolvedAuthorityPayload<>(
                                         priority, header.subject(), header.version(), grant);
                         holders.merge(
                                 grant.recordKey(), claim, (a, b) -> a.compareTo(b) <= 0 ? a : b);
@@ -279,7 +279,8 @@ public final class TrustedAuthorities {
     private @Nullable AuthorityPriority priority(RecordPublicKey writer, NodeGrant grant) {
         var constraints = authorities.get(writer);
         var priority =
-                constraints instanceof AuthorityConstraints.OfSites && constraints.permits(grant)
+                constraints instanceof AuthorityConstraints.LimitedToSites
+                                && constraints.permits(grant)
                         ? new AuthorityPriority(AuthorityPriority.Level.SITE_AUTHORITY, writer)
                         : unconstrained(writer);
         return priority == null

@@ -3,9 +3,8 @@
 package io.selvedge.replication.trust;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
@@ -17,6 +16,7 @@ import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
+import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
@@ -49,9 +49,9 @@ public final class View {
     private final RecordPublicKey root;
     private final PersistentSortedMap<Scope, List<DecodedRecord>> stored;
     private final TrustedAuthorities trust;
-    private final @Nullable Trusted<FabricSettings> settings;
+    private final @Nullable TrustedPayload<FabricSettings> settings;
     private final GrantIndex grants;
-    private final PersistentSortedMap<String, Trusted<Community>> communities;
+    private final PersistentSortedMap<String, TrustedPayload<Community>> communities;
     private final PeerEndpoints endpoints;
     private final ClusterSetRules clusterSet;
 
@@ -59,9 +59,9 @@ public final class View {
             RecordPublicKey root,
             PersistentSortedMap<Scope, List<DecodedRecord>> stored,
             TrustedAuthorities trust,
-            @Nullable Trusted<FabricSettings> settings,
+            @Nullable TrustedPayload<FabricSettings> settings,
             GrantIndex grants,
-            PersistentSortedMap<String, Trusted<Community>> communities,
+            PersistentSortedMap<String, TrustedPayload<Community>> communities,
             PeerEndpoints endpoints,
             ClusterSetRules clusterSet) {
         this.root = root;
@@ -77,10 +77,10 @@ public final class View {
     /**
      * A trusted payload and a reference to its record, formatted as {@code type subject@version}.
      */
-    public record Trusted<P extends Payload>(P payload, String record) {
-        static <P extends Payload> Trusted<P> of(
+    public record TrustedPayload<P extends Payload>(P payload, String record) {
+        static <P extends Payload> TrustedPayload<P> of(
                 P payload, Subject subject, RecordVersion version) {
-            return new Trusted<>(payload, payload.type() + " " + subject + "@" + version);
+            return new TrustedPayload<>(payload, payload.type() + " " + subject + "@" + version);
         }
     }
 
@@ -97,11 +97,11 @@ public final class View {
             PersistentSortedMap<Scope, List<DecodedRecord>> stored, RecordPublicKey root) {
         var trust = TrustedAuthorities.of(root, stored);
         var settings = settings(stored, trust);
-        var claims = new ArrayList<AuthorizedPayload<NodeGrant>>();
-        var communities = new TreeMap<String, @Nullable Trusted<Community>>();
+        var claims = new ArrayList<UnresolvedAuthorityPayload<NodeGrant>>();
+        var communities = new TreeMap<String, @Nullable TrustedPayload<Community>>();
         stored.forEach((scope, decoded) -> {
             if (scope instanceof Scope.OfNode) {
-                var claim = AuthorizedPayload.first(NodeGrant.class, decoded, trust);
+                var claim = UnresolvedAuthorityPayload.first(NodeGrant.class, decoded, trust);
                 if (claim != null) {
                     claims.add(claim);
                 }
@@ -116,7 +116,7 @@ public final class View {
                 trust,
                 settings,
                 grants,
-                PersistentSortedMap.<String, Trusted<Community>>empty().withAll(communities),
+                PersistentSortedMap.<String, TrustedPayload<Community>>empty().withAll(communities),
                 PeerEndpoints.NONE.with(
                         grants.trusted().keySet(), stored, grants, overlay(settings)),
                 ClusterSetReader.read(stored, root, trust, settings));
@@ -171,7 +171,7 @@ public final class View {
             PersistentSortedMap<Scope, List<DecodedRecord>> now,
             Set<Scope> changed,
             TrustedAuthorities trustNow) {
-        var claims = new TreeMap<Subject, Optional<AuthorizedPayload<NodeGrant>>>();
+        var claims = new TreeMap<Subject, Optional<UnresolvedAuthorityPayload<NodeGrant>>>();
         var nodes = new TreeSet<Subject>();
         var communitiesNow = communities;
         boolean affectsClusterSet = changed.contains(FABRIC);
@@ -179,14 +179,15 @@ public final class View {
             var decoded = now.getOrDefault(scope, List.of());
             if (scope instanceof Scope.OfNode(var node)) {
                 nodes.add(node);
-                var claim = AuthorizedPayload.first(NodeGrant.class, decoded, trustNow);
+                var claim = UnresolvedAuthorityPayload.first(NodeGrant.class, decoded, trustNow);
                 if (!Objects.equals(claim, grants.claim(node))) {
                     claims.put(node, Optional.ofNullable(claim));
                 }
             } else if (scope instanceof Scope.OfCommunity(var name)) {
                 communitiesNow =
                         communitiesNow.with(name, first(Community.class, decoded, trustNow));
-            } else if (scope instanceof Scope.ClusterSet || scope instanceof Scope.OfCluster) {
+            } else if (scope instanceof Scope.ClusterSet
+                    || scope instanceof Scope.OfMemberCluster) {
                 affectsClusterSet = true;
             }
         }
@@ -212,19 +213,20 @@ public final class View {
                         : clusterSet);
     }
 
-    private static @Nullable Trusted<FabricSettings> settings(
+    private static @Nullable TrustedPayload<FabricSettings> settings(
             Map<Scope, List<DecodedRecord>> stored, TrustedAuthorities trust) {
         return first(FabricSettings.class, stored.getOrDefault(FABRIC, List.of()), trust);
     }
 
-    private static <P extends Payload> @Nullable Trusted<P> first(
+    private static <P extends Payload> @Nullable TrustedPayload<P> first(
             Class<P> kind, List<DecodedRecord> scope, TrustedAuthorities trust) {
-        var claim = AuthorizedPayload.first(kind, scope, trust);
+        var claim = UnresolvedAuthorityPayload.first(kind, scope, trust);
         return claim == null ? null : claim.toTrusted();
     }
 
-    private static NonUnderlayCidrs overlay(@Nullable Trusted<FabricSettings> settings) {
-        return new NonUnderlayCidrs(settings == null ? null : settings.payload());
+    private static ReservedAddressMatcher overlay(
+            @Nullable TrustedPayload<FabricSettings> settings) {
+        return new ReservedAddressMatcher(settings == null ? null : settings.payload());
     }
 
     /** Returns all decoded records of a scope, including untrusted ones. */
@@ -253,12 +255,13 @@ public final class View {
     }
 
     /** Returns the other clusters that a connector of this cluster reports as reachable or down. */
-    public ClusterRoutes clusterRoutes(Subject connector) {
+    public RemoteClusterRoutes clusterRoutes(Subject connector) {
         var reported =
                 grants.isConnector(connector)
-                        ? SelfReportedState.reported(this, connector, ClusterRoutes.class)
+                        ? SelfReportedStateReader.reported(
+                                this, connector, RemoteClusterRoutes.class)
                         : null;
-        return reported == null ? ClusterRoutes.NONE : reported;
+        return reported == null ? RemoteClusterRoutes.NONE : reported;
     }
 
     public TrustedAuthorities trust() {
@@ -292,32 +295,32 @@ public final class View {
     }
 
     /** Returns the fabric settings, or null if they are not yet known. */
-    public @Nullable Trusted<FabricSettings> settings() {
+    public @Nullable TrustedPayload<FabricSettings> settings() {
         return settings;
     }
 
-    public PersistentSortedMap<Subject, Trusted<NodeGrant>> grants() {
+    public PersistentSortedMap<Subject, TrustedPayload<NodeGrant>> grants() {
         return grants.trusted();
     }
 
     /** Returns the grants of the connectors, the authority nodes and all other nodes but edges. */
-    public PersistentSortedMap<Subject, Trusted<NodeGrant>> cloudGrants() {
+    public PersistentSortedMap<Subject, TrustedPayload<NodeGrant>> cloudGrants() {
         return grants.cloud();
     }
 
-    public @Nullable Trusted<NodeGrant> grant(Subject node) {
+    public @Nullable TrustedPayload<NodeGrant> grant(Subject node) {
         return grants.trusted(node);
     }
 
-    public @Nullable Trusted<Endpoint> endpoint(Subject node) {
+    public @Nullable TrustedPayload<Endpoint> endpoint(Subject node) {
         return endpoints.of(node).endpoint();
     }
 
-    public @Nullable Trusted<Observation> observation(Subject node) {
+    public @Nullable TrustedPayload<Observation> observation(Subject node) {
         return endpoints.of(node).observation();
     }
 
-    public @Nullable Trusted<NatMapping> mapping(Subject node) {
+    public @Nullable TrustedPayload<NatMapping> mapping(Subject node) {
         return endpoints.of(node).mapping();
     }
 
@@ -331,13 +334,13 @@ public final class View {
     }
 
     /** Returns the pods that a node reports, excluding addresses outside its granted pod CIDRs. */
-    public LocalPods pods(Subject node) {
-        return SelfReportedState.pods(this, node);
+    public LocalServicePods pods(Subject node) {
+        return SelfReportedStateReader.pods(this, node);
     }
 
     /** Returns the latencies to its peers that a node reports. */
     public PeerLatencies latencies(Subject node) {
-        return SelfReportedState.latencies(this, node);
+        return SelfReportedStateReader.latencies(this, node);
     }
 
     /** Returns the nodes whose stored records or trusted grant differ from an earlier view. */
@@ -353,7 +356,7 @@ public final class View {
         return nodes;
     }
 
-    public PersistentSortedMap<String, Trusted<Community>> communities() {
+    public PersistentSortedMap<String, TrustedPayload<Community>> communities() {
         return communities;
     }
 
@@ -437,8 +440,8 @@ public final class View {
     }
 
     /** Returns the scopes that a node is authorized to read. */
-    public ScopeAcl scopeAcl(Subject node) {
-        return ScopeAcl.of(node, this);
+    public ReadableScopes scopeAcl(Subject node) {
+        return ReadableScopes.of(node, this);
     }
 
     /**

@@ -81,7 +81,7 @@ class NodeCoreTest {
                 .containsExactlyInAnyOrder(
                         new NodeEffect.UpdatePaths(plan(pair)),
                         new NodeEffect.BindFabricAddress(Fabrics.fabricAddress(1)),
-                        new NodeEffect.JoinCluster(pair),
+                        new NodeEffect.JoinAkkaCluster(pair),
                         new NodeEffect.ScheduleResync(INTERVAL));
         assertThat(core.appliedPlan()).isEqualTo(plan(pair));
     }
@@ -129,10 +129,10 @@ class NodeCoreTest {
     @Test
     void joinsAkkaClusterOnlyAfterAddressIsBound() {
         assertThat(core.on(new NodeInput.ViewUpdated(pair)))
-                .doesNotContain(new NodeEffect.JoinCluster(pair));
+                .doesNotContain(new NodeEffect.JoinAkkaCluster(pair));
         core.on(new NodeInput.PlanApplied(plan(pair)));
         assertThat(core.on(new NodeInput.ViewUpdated(three)))
-                .contains(new NodeEffect.JoinCluster(three));
+                .contains(new NodeEffect.JoinAkkaCluster(three));
     }
 
     @Test
@@ -283,7 +283,7 @@ class NodeCoreTest {
         assertThat(reports(core.on(new NodeInput.ViewUpdated(pair))))
                 .hasAtLeastOneElementOfType(Report.PlanChanged.class);
         assertThat(reports(core.on(new NodeInput.ViewUpdated(pair)))).isEmpty();
-        core.on(new NodeInput.RelaysVerified(Map.of(Fabrics.subject(2), 0L)));
+        core.on(new NodeInput.RelayedPathsVerified(Map.of(Fabrics.subject(2), 0L)));
         assertThat(reports(core.on(pathsObserved(plan(pair), PeerPath.State.UP))))
                 .hasOnlyElementsOfType(Report.Tunnel.class)
                 .hasSize(1);
@@ -291,16 +291,16 @@ class NodeCoreTest {
 
     @Test
     void republishesLatestAuthorityRecords() {
-        assertThat(core.on(new NodeInput.PublishDue())).isEmpty();
+        assertThat(core.on(new NodeInput.RepublishDue())).isEmpty();
         var old = record("a", 1);
         var other = record("b", 1);
         var latest = record("a", 2);
         for (var update : List.of(old, other, latest)) {
             assertThat(core.on(new NodeInput.RecordsPublished(List.of(update))))
-                    .containsExactly(new NodeEffect.Publish(List.of(update)));
+                    .containsExactly(new NodeEffect.PublishAuthorityRecords(List.of(update)));
         }
-        assertThat(core.on(new NodeInput.PublishDue()))
-                .containsExactly(new NodeEffect.Publish(List.of(latest, other)));
+        assertThat(core.on(new NodeInput.RepublishDue()))
+                .containsExactly(new NodeEffect.PublishAuthorityRecords(List.of(latest, other)));
     }
 
     private void applyView(View view) {

@@ -23,7 +23,7 @@ class ProbeTargetSelectorTest {
     private static final IpAddress FIRST = Fabrics.fabricAddress(1);
     private static final IpAddress SECOND = Fabrics.fabricAddress(2);
 
-    private final ProbeTargetSelector schedule = new ProbeTargetSelector(new ProbeLog());
+    private final ProbeTargetSelector schedule = new ProbeTargetSelector(new ProbeReplyLog());
 
     @Test
     void bothEndsProbeEstablishedTunnel() {
@@ -74,7 +74,7 @@ class ProbeTargetSelectorTest {
                         4500,
                         Duration.ofMinutes(1),
                         List.of(
-                                new IkeSa.Child(
+                                new IkeSa.ChildSa(
                                         1,
                                         connection.localSelectors(),
                                         connection.remoteSelectors(),

@@ -10,7 +10,7 @@ import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.liveness.ConnectorMonitor;
-import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.sa.ConnectorSaManager;
 import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.plan.Fabrics;
@@ -112,7 +112,7 @@ class ConnectorFailoverTest {
         forward(edge, 600_000, other.and(_ -> count.incrementAndGet() % 3 != 0));
         assertThat(edge.done())
                 .as("although the other connector loses some probes")
-                .noneMatch(PathAction.Widen.class::isInstance)
+                .noneMatch(PathAction.AddTransitSa.class::isInstance)
                 .filteredOn(PathAction.Terminate.class::isInstance)
                 .hasSize(1);
 
@@ -130,7 +130,7 @@ class ConnectorFailoverTest {
 
         assertThat(edge.done())
                 .anyMatch(PathAction.Initiate.class::isInstance)
-                .noneMatch(PathAction.Widen.class::isInstance);
+                .noneMatch(PathAction.AddTransitSa.class::isInstance);
     }
 
     @Test
@@ -163,7 +163,7 @@ class ConnectorFailoverTest {
 
         forward(edge, 120_000, other.or(_ -> random.nextInt(10) == 0));
 
-        assertThat(edge.done()).noneMatch(PathAction.Widen.class::isInstance);
+        assertThat(edge.done()).noneMatch(PathAction.AddTransitSa.class::isInstance);
     }
 
     @Test
@@ -319,7 +319,7 @@ class ConnectorFailoverTest {
             assertThat(
                             edges.stream()
                                     .flatMap(edge -> edge.done().stream())
-                                    .filter(PathAction.Widen.class::isInstance))
+                                    .filter(PathAction.AddTransitSa.class::isInstance))
                     .hasSizeLessThanOrEqualTo(EDGES / 10);
         }
         assertThat(edges).allMatch(edge -> edge.activeConnector().equals(edge.preferred()));
@@ -340,7 +340,7 @@ class ConnectorFailoverTest {
         LongFunction<ObservedPaths> observe =
                 packets -> observe(active, fromEdge(active, 1, packets, true));
 
-        var logic = new PathSelector(new ProbeLog());
+        var logic = new PathSelector(new ProbeReplyLog());
 
         logic.step(active, observe.apply(1), 0);
         assertThat(logic.step(failedOver, observe.apply(2), 3_000).actions())
@@ -366,7 +366,7 @@ class ConnectorFailoverTest {
     @Test
     void deletesIdleOldSaAfterEdgeReconnects() {
         var plan = Fabrics.plan(0, Fabrics.view(fabric(1)));
-        var logic = new PathSelector(new ProbeLog());
+        var logic = new PathSelector(new ProbeReplyLog());
         var clock = new AtomicLong();
         var reconnected = fromEdge(plan, 2, 1, false);
         Function<ObservedPaths, List<Long>> deleted =
@@ -407,7 +407,7 @@ class ConnectorFailoverTest {
         var transit = Objects.requireNonNull(connection.transit());
         var children =
                 List.of(
-                        new IkeSa.Child(
+                        new IkeSa.ChildSa(
                                 2 * id,
                                 connection.localSelectors(),
                                 connection.remoteSelectors(),
@@ -415,7 +415,7 @@ class ConnectorFailoverTest {
                                 "",
                                 withTransit ? 1 : packets,
                                 0),
-                        new IkeSa.Child(
+                        new IkeSa.ChildSa(
                                 2 * id + 1, transit.local(), transit.remote(), "", "", packets, 0));
         return new IkeSa(
                 id,

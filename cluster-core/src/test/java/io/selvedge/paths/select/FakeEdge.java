@@ -9,7 +9,7 @@ import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathDecision;
-import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
@@ -37,7 +37,7 @@ final class FakeEdge {
     /** The time in milliseconds after which an unanswered probe is reported as missed. */
     static final long TIMEOUT = 500;
 
-    private final PathSelector logic = new PathSelector(new ProbeLog());
+    private final PathSelector logic = new PathSelector(new ProbeReplyLog());
     private final Plan plan;
     private final Map<String, IkeSa> established = new TreeMap<>();
     private final List<PathAction> done = new ArrayList<>();
@@ -115,7 +115,7 @@ final class FakeEdge {
                                     child(
                                             connection.localSelectors(),
                                             connection.remoteSelectors())));
-            case PathAction.Widen _, PathAction.Prefer _ -> {
+            case PathAction.AddTransitSa _, PathAction.Rekey _ -> {
                 var existing = Objects.requireNonNull(established.get(peer.name()));
                 put(
                         peer,
@@ -127,11 +127,11 @@ final class FakeEdge {
         }
     }
 
-    private IkeSa.Child child(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
-        return new IkeSa.Child(++lastId, local, remote, "", "", 0, 0);
+    private IkeSa.ChildSa child(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
+        return new IkeSa.ChildSa(++lastId, local, remote, "", "", 0, 0);
     }
 
-    private void put(PeerPlan peer, long id, List<IkeSa.Child> children) {
+    private void put(PeerPlan peer, long id, List<IkeSa.ChildSa> children) {
         var connection = Objects.requireNonNull(peer.connection());
         var at = connection.remoteAddresses().getFirst();
         established.put(

@@ -11,7 +11,7 @@ import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathQuality;
-import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
@@ -41,7 +41,7 @@ class FallbackPathsTest {
     private static final Uplink WIFI = new Uplink("wlan0", IpAddress.parse("192.0.2.2"), null);
     private static final Uplink LTE = new Uplink("wwan0", IpAddress.parse("100.64.0.2"), null);
 
-    private final ProbeLog probes = new ProbeLog();
+    private final ProbeReplyLog probes = new ProbeReplyLog();
     private final PathSelector logic = new PathSelector(probes);
     private Plan plan = plan(1);
     private Duration age = EdgeRelayFallback.MIN_TUNNEL_AGE;
@@ -68,7 +68,7 @@ class FallbackPathsTest {
     @Test
     void keepsTunnelThatIsNotProbed() {
         var _ = simulate(List.of(2, 3), List.of(2, 3));
-        for (int round = 0; round < 2 * ProbeLog.MISS_THRESHOLD_NO_TIMEOUT; round++) {
+        for (int round = 0; round < 2 * ProbeReplyLog.MISS_THRESHOLD_NO_TIMEOUT; round++) {
             now += 2_000;
             probes.answered(peer(3).address(), 0, now);
             var decision =
@@ -83,7 +83,7 @@ class FallbackPathsTest {
     @Test
     void keepsTunnelIfNewOrConnectorIsUpOrAllAreDown() {
         assertThat(deletedPeers(simulate(List.of(0, 2, 3), List.of(0, 3)))).isEmpty();
-        now += ProbeLog.FRESH_MILLIS;
+        now += ProbeReplyLog.FRESH_MILLIS;
         assertThat(deletedPeers(simulate(List.of(2, 3), List.of()))).isEmpty();
         age = Duration.ZERO;
         assertThat(deletedPeers(simulate(List.of(2, 3), List.of(3)))).isEmpty();
@@ -181,7 +181,7 @@ class FallbackPathsTest {
     private IkeSa established(int number, boolean answers) {
         var connection = Objects.requireNonNull(peer(number).connection());
         var own =
-                new IkeSa.Child(
+                new IkeSa.ChildSa(
                         number + 1,
                         connection.localSelectors(),
                         connection.remoteSelectors(),
@@ -192,7 +192,7 @@ class FallbackPathsTest {
         var transitChild =
                 Optional.ofNullable(connection.transit()).stream()
                         .map(all ->
-                                new IkeSa.Child(
+                                new IkeSa.ChildSa(
                                         number + 11, all.local(), all.remote(), "", "", 0, 0));
         return sa(
                 number,
@@ -200,7 +200,7 @@ class FallbackPathsTest {
                 Stream.concat(Stream.of(own), transitChild).toList());
     }
 
-    private IkeSa sa(int number, IkeSa.State state, List<IkeSa.Child> children) {
+    private IkeSa sa(int number, IkeSa.State state, List<IkeSa.ChildSa> children) {
         var connection = Objects.requireNonNull(peer(number).connection());
         return new IkeSa(
                 number + 1,

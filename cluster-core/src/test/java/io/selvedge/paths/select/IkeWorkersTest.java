@@ -8,17 +8,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
-import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.liveness.StaleSaDetector;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.plan.IkeWorkerBypassRewriter;
 import io.selvedge.plan.IkeWorkerDaemon;
+import io.selvedge.plan.IkeWorkerFallbackPlanRewriter;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.IpsecResource.Selectors;
+import io.selvedge.plan.IpsecResource.TrafficSelectors;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.TcpFallbackPlanRewriter;
 import java.time.Duration;
@@ -44,7 +44,7 @@ class IkeWorkersTest {
     private final Plan edge = plan(1, true);
     private final IkeWorkerDaemon worker =
             IkeWorkerDaemon.of(Objects.requireNonNull(edge.ownAddress()));
-    private final PathSelector logic = new PathSelector(new ProbeLog());
+    private final PathSelector logic = new PathSelector(new ProbeReplyLog());
     private Plan currentPlan = edge;
     private long now;
 
@@ -65,7 +65,7 @@ class IkeWorkersTest {
     @Test
     void workersLeaveMainDaemonUnchangedAndRunOnlyOnConnectors() {
         assertThat(connector.relay().keySet()).isEqualTo(plan(0, false).relay().keySet());
-        assertThat(connection(IkeWorkerBypassRewriter.of(edge, Set.of(subject(0))), 0))
+        assertThat(connection(IkeWorkerFallbackPlanRewriter.of(edge, Set.of(subject(0))), 0))
                 .isEqualTo(connection(plan(1, false), 0));
         assertThat(worker.resources(plan(0, false))).isEmpty();
         assertThat(worker.resources(edge)).isEmpty();
@@ -129,7 +129,7 @@ class IkeWorkersTest {
     private boolean isDeletedAsStale(int second) {
         var connection = connection(edge, 0);
         var child =
-                new IkeSa.Child(
+                new IkeSa.ChildSa(
                         1,
                         connection.localSelectors(),
                         connection.remoteSelectors(),
@@ -169,7 +169,7 @@ class IkeWorkersTest {
                     .forEach(probe -> logic.onIkeProbeReply(probe, now));
             currentPlan =
                     TcpFallbackPlanRewriter.of(
-                            IkeWorkerBypassRewriter.of(edge, decision.workerBypassed()),
+                            IkeWorkerFallbackPlanRewriter.of(edge, decision.workerBypassed()),
                             decision.udpBlocked());
             int port = connection(currentPlan, 0).remotePort();
             if (ports.isEmpty() || ports.getLast() != port) {
@@ -197,12 +197,13 @@ class IkeWorkersTest {
     private IkeSa tunnel(int seconds, boolean withTransit) {
         var connection = connection(connector, 1);
         var children =
-                Stream.<Selectors>of(
-                                new Selectors(
+                Stream.<TrafficSelectors>of(
+                                new TrafficSelectors(
                                         connection.localSelectors(), connection.remoteSelectors()),
                                 Objects.requireNonNull(connection.transit()))
                         .limit(withTransit ? 2 : 1)
-                        .map(each -> new IkeSa.Child(1, each.local(), each.remote(), "", "", 1, 1))
+                        .map(each ->
+                                new IkeSa.ChildSa(1, each.local(), each.remote(), "", "", 1, 1))
                         .toList();
         return new IkeSa(
                 1,

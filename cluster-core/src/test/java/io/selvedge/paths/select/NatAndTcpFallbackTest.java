@@ -14,8 +14,8 @@ import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathDecision;
 import io.selvedge.paths.StunResult;
-import io.selvedge.paths.liveness.ProbeLog;
-import io.selvedge.paths.nat.FallbackDetector;
+import io.selvedge.paths.liveness.ProbeReplyLog;
+import io.selvedge.paths.nat.FallbackEndpointDetector;
 import io.selvedge.paths.nat.HolePuncher;
 import io.selvedge.paths.nat.NatDiscovery;
 import io.selvedge.plan.Fabrics;
@@ -49,7 +49,7 @@ class NatAndTcpFallbackTest {
     private static final NatMapping SYMMETRIC =
             new NatMapping(IpAddress.parse("198.51.100.9"), 4500, true);
 
-    private final PathSelector logic = new PathSelector(new ProbeLog());
+    private final PathSelector logic = new PathSelector(new ProbeReplyLog());
 
     private static Plan plan(int node, NatMapping... mappings) {
         var shapes =
@@ -73,7 +73,7 @@ class NatAndTcpFallbackTest {
     private static IkeSa sa(Plan plan, int number, IkeSa.State state) {
         var connection = Objects.requireNonNull(peer(plan, number).connection());
         var child =
-                new IkeSa.Child(
+                new IkeSa.ChildSa(
                         number + 1,
                         connection.localSelectors(),
                         connection.remoteSelectors(),
@@ -235,7 +235,7 @@ class NatAndTcpFallbackTest {
                         TcpFallbackPlanRewriter.PORT);
         var _ = runProbes(plan, 0, _ -> false);
 
-        IntStream.range(0, 2 * FallbackDetector.REQUIRED_REPLIES)
+        IntStream.range(0, 2 * FallbackEndpointDetector.REQUIRED_REPLIES)
                 .forEach(_ -> logic.onIkeProbeReply(endpoint, 9_500));
 
         var nothing = new ObservedPaths(List.of(), List.of(), new TreeSet<>());

@@ -16,7 +16,7 @@ import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.PeerPath.PathType;
 import io.selvedge.paths.PeerPath.State;
-import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.sa.OrphanSaCleaner;
 import io.selvedge.paths.sa.SaReconciler;
 import io.selvedge.plan.Fabrics;
@@ -59,7 +59,7 @@ class PathSelectorTest {
 
     private final Plan plan = Fabrics.plan(1, VIEW);
 
-    private final ProbeLog probes = new ProbeLog();
+    private final ProbeReplyLog probes = new ProbeReplyLog();
     private final PathSelector logic = new PathSelector(probes);
     private final List<IkeSa> relay = List.of(up(1, connection(0)));
     private final List<IkeSa> direct = List.of(up(2, connection(2)));
@@ -230,7 +230,7 @@ class PathSelectorTest {
     void leavesUnresponsiveDirectPathWhileRelayResponds() {
         probes.answered(RELAY, 0, 0);
         assertThat(step(direct, routes(), 0).abandoned()).isEmpty();
-        var decision = relayAnswers(ProbeLog.MISS_THRESHOLD);
+        var decision = relayAnswers(ProbeReplyLog.MISS_THRESHOLD);
         assertThat(decision.abandoned()).containsOnlyKeys("node2");
         assertThat(toPeers(decision)).isEmpty();
         assertThat(decision.actions()).as("the tunnel stays established").isEmpty();
@@ -260,7 +260,7 @@ class PathSelectorTest {
         step(direct, routes(), 0);
         probes.answered(PEER, 0, 0);
         probes.timedOut(PEER);
-        for (int i = 0; i < ProbeLog.MISS_THRESHOLD_NO_TIMEOUT; i++) {
+        for (int i = 0; i < ProbeReplyLog.MISS_THRESHOLD_NO_TIMEOUT; i++) {
             probes.answered(RELAY, 0, i * 80L);
             probes.answeredThroughRelay(PEER, 0, i * 80L);
             assertThat(step(direct, routes(), i * 80L).abandoned()).isEmpty();
@@ -272,7 +272,7 @@ class PathSelectorTest {
     @Test
     void leavesDirectPathLaterWhenNoTimeoutsAreReported() {
         step(direct, routes(), 0);
-        for (int i = 0; i < ProbeLog.MISS_THRESHOLD_NO_TIMEOUT; i++) {
+        for (int i = 0; i < ProbeReplyLog.MISS_THRESHOLD_NO_TIMEOUT; i++) {
             probes.answered(RELAY, 0, i * 80L);
             probes.answeredThroughRelay(PEER, 0, i * 80L);
             step(direct, routes(), i * 80L);
@@ -292,7 +292,7 @@ class PathSelectorTest {
                 .as("the path is already healthy")
                 .isFalse();
 
-        for (int i = 0; i < ProbeLog.MISS_THRESHOLD; i++) {
+        for (int i = 0; i < ProbeReplyLog.MISS_THRESHOLD; i++) {
             probes.answered(RELAY, 0, 600 + i);
             assertThat(logic.mayChangePath(plan, RELAY, 600 + i))
                     .as("reply %d from the relay while the peer is unresponsive", i)
@@ -308,7 +308,7 @@ class PathSelectorTest {
     void requiresMoreRepliesAfterPathFailure() {
         probes.answered(RELAY, 0, 0);
         step(direct, routes(), 0);
-        relayAnswers(ProbeLog.MISS_THRESHOLD);
+        relayAnswers(ProbeReplyLog.MISS_THRESHOLD);
         for (int i = 1; i < PathStateMachine.REQUIRED_REPLIES_IN_HOLD_DOWN; i++) {
             probes.answered(PEER, 0, 1_000 + i * 200L);
             assertThat(toPeers(step(direct, none(), 1_000 + i * 200L))).isEmpty();
@@ -321,7 +321,7 @@ class PathSelectorTest {
     void keepsDirectPathThatRespondsOccasionally() {
         for (int round = 0; round < 10; round++) {
             probes.answered(PEER, 0, round * 600L);
-            assertThat(relayAnswers(ProbeLog.MISS_THRESHOLD - 1).abandoned()).isEmpty();
+            assertThat(relayAnswers(ProbeReplyLog.MISS_THRESHOLD - 1).abandoned()).isEmpty();
         }
     }
 
@@ -480,7 +480,7 @@ class PathSelectorTest {
 
     private static IkeSa withChild(IkeSa tunnel, long child) {
         var of = tunnel.children().getFirst();
-        var other = new IkeSa.Child(child + 100, of.local(), of.remote(), "c0", "c1", 90, 0);
+        var other = new IkeSa.ChildSa(child + 100, of.local(), of.remote(), "c0", "c1", 90, 0);
         return new IkeSa(
                 tunnel.id(),
                 tunnel.connection(),
@@ -515,10 +515,10 @@ class PathSelectorTest {
         assertThat(deletions(first)).isEmpty();
         assertThat(first.actions())
                 .as("the peer's traffic is moved to the planned SA first")
-                .anyMatch(action ->
-                        action instanceof PathAction.Prefer keys && keys.childId() == 103);
+                .anyMatch(
+                        action -> action instanceof PathAction.Rekey keys && keys.childId() == 103);
         assertThat(logic.step(peers, observed, 1_000).actions())
-                .noneMatch(PathAction.Prefer.class::isInstance);
+                .noneMatch(PathAction.Rekey.class::isInstance);
         assertDeletes(deletions(logic.step(peers, observed, OrphanSaCleaner.GRACE_MILLIS)), 4);
     }
 
@@ -548,7 +548,7 @@ class PathSelectorTest {
                 .as("the peer's last packet arrived through the older SA")
                 .singleElement()
                 .isInstanceOfSatisfying(
-                        PathAction.Prefer.class,
+                        PathAction.Rekey.class,
                         rekey -> assertThat(rekey.childId()).isEqualTo(105));
         assertThat(actions(relay, crossed, grace + 1_000)).isEmpty();
         var agreed = List.of(up(2, connection(2), 95), rekeyed(up(5, connection(2), 4)));
@@ -583,7 +583,7 @@ class PathSelectorTest {
                 sa.remotePort(),
                 sa.age(),
                 List.of(
-                        new IkeSa.Child(
+                        new IkeSa.ChildSa(
                                 999, old.local(), old.remote(), "c2", "c3", old.packetsIn(), 0)));
     }
 
@@ -701,7 +701,7 @@ class PathSelectorTest {
     private static IkeSa sa(
             long id, String connection, Connection template, SortedSet<Cidr> remote, long in) {
         var local = template.localSelectors();
-        var child = new IkeSa.Child(id + 100, local, remote, "c0", "c1", in, 0);
+        var child = new IkeSa.ChildSa(id + 100, local, remote, "c0", "c1", in, 0);
         return new IkeSa(
                 id,
                 connection,

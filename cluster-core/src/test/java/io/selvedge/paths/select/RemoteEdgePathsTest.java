@@ -8,18 +8,18 @@ import static io.selvedge.plan.OverlayCluster.FLANNEL;
 import static io.selvedge.plan.OverlayCluster.HOST;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.ExportedEdge;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathDecision;
-import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.IpsecResource.Selectors;
+import io.selvedge.plan.IpsecResource.TrafficSelectors;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import java.time.Duration;
@@ -34,17 +34,17 @@ class RemoteEdgePathsTest {
     private static final Subject REMOTE = new Subject("suzhou", "edge1");
     private static final IpAddress ANY = IpAddress.parse("203.0.113.1");
 
-    private final ProbeLog probes = new ProbeLog();
+    private final ProbeReplyLog probes = new ProbeReplyLog();
     private final PathSelector logic = new PathSelector(probes);
     private final List<IkeSa> sas = new ArrayList<>();
     private List<IpResource> routes = List.of();
-    private Plan plan = plan(2, ClusterRoutes.State.DIRECT);
+    private Plan plan = plan(2, RemoteClusterRoutes.State.DIRECT);
     private long now;
 
     @Test
     void changingAddressesLeaveOnlyTheNewestAttemptsToConnect() {
         for (int id = 1; id <= 20; id++) {
-            plan = plan(id, ClusterRoutes.State.DIRECT);
+            plan = plan(id, RemoteClusterRoutes.State.DIRECT);
             assertThat(step().actions())
                     .filteredOn(PathAction.Initiate.class::isInstance)
                     .anyMatch(action -> action.connectionName().equals(connection().name()));
@@ -73,7 +73,7 @@ class RemoteEdgePathsTest {
 
     @Test
     void usesAFailedTunnelAgainAtOnceIfTheRemoteCloudIsUnreachable() {
-        plan = plan(2, ClusterRoutes.State.DOWN);
+        plan = plan(2, RemoteClusterRoutes.State.DOWN);
         assertThat(repliesToRecover()).isEqualTo(PathStateMachine.REQUIRED_REPLIES);
     }
 
@@ -135,14 +135,14 @@ class RemoteEdgePathsTest {
         routes = decision.routes().values().stream().map(each -> each.resource()).toList();
         for (var action : decision.actions()) {
             if (action instanceof PathAction.Terminate(var daemon, long id, _, _)
-                    && daemon == PeerPlan.Daemon.DIRECT) {
+                    && daemon == PeerPlan.IkeDaemon.DIRECT) {
                 sas.removeIf(sa -> sa.id() == id);
             }
         }
         return decision;
     }
 
-    private static Plan plan(int host, ClusterRoutes.State relay) {
+    private static Plan plan(int host, RemoteClusterRoutes.State relay) {
         var addresses = List.of(IpAddress.parse("198.51.100." + host));
         var edge = new ExportedEdge("edge1", FLANNEL.ikeKey(EDGE), addresses, 0, null);
         var view =
@@ -168,12 +168,12 @@ class RemoteEdgePathsTest {
         return sa(id, connection(), IkeSa.State.ESTABLISHED, false, children);
     }
 
-    private static Selectors selectors(Connection connection) {
-        return new Selectors(connection.localSelectors(), connection.remoteSelectors());
+    private static TrafficSelectors selectors(Connection connection) {
+        return new TrafficSelectors(connection.localSelectors(), connection.remoteSelectors());
     }
 
-    private static IkeSa.Child child(long id, Selectors selectors) {
-        return new IkeSa.Child(id, selectors.local(), selectors.remote(), "c0", "c1", 1, 0);
+    private static IkeSa.ChildSa child(long id, TrafficSelectors selectors) {
+        return new IkeSa.ChildSa(id, selectors.local(), selectors.remote(), "c0", "c1", 1, 0);
     }
 
     private static IkeSa sa(
@@ -181,7 +181,7 @@ class RemoteEdgePathsTest {
             Connection of,
             IkeSa.State state,
             boolean initiator,
-            List<IkeSa.Child> children) {
+            List<IkeSa.ChildSa> children) {
         return new IkeSa(
                 id,
                 of.name(),

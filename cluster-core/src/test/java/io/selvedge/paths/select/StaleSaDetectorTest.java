@@ -11,12 +11,12 @@ import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathAction.Terminate;
 import io.selvedge.paths.PathDecision;
-import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.PeerPlan.IkeDaemon;
 import io.selvedge.plan.Plan;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,7 +41,7 @@ class StaleSaDetectorTest {
                             Fabrics.of(
                                     List.of(new NodeShape(1, "a", Attachment.NATED)), Map.of())));
 
-    private final PathSelector logic = new PathSelector(new ProbeLog());
+    private final PathSelector logic = new PathSelector(new ProbeReplyLog());
     private long now;
     private long out;
 
@@ -87,7 +87,7 @@ class StaleSaDetectorTest {
                 .isInstanceOfSatisfying(
                         Terminate.class,
                         deletion -> {
-                            assertThat(deletion.daemon()).isEqualTo(Daemon.RELAY);
+                            assertThat(deletion.daemon()).isEqualTo(IkeDaemon.RELAY);
                             assertThat(deletion.saId()).isEqualTo(7);
                             assertThat(deletion.cause()).contains("unresponsive");
                         });
@@ -165,7 +165,7 @@ class StaleSaDetectorTest {
     private IkeSa tunnel(IkeSa.State state, long in) {
         var local = connection().localSelectors();
         var remote = connection().remoteSelectors();
-        var child = new IkeSa.Child(107, local, remote, "c0", "c1", in, out);
+        var child = new IkeSa.ChildSa(107, local, remote, "c0", "c1", in, out);
         return new IkeSa(
                 7,
                 connection().name(),

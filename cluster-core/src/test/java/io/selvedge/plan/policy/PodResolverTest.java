@@ -43,18 +43,18 @@ class PodResolverTest {
 
     @Test
     void reportedAddressReplacesTheApiAddress() {
-        assertThat(at("10.244.2.2")).isEqualTo(PolicyPod.of(WEB));
+        assertThat(at("10.244.2.2")).isEqualTo(PolicyPodAttributes.of(WEB));
         report(PEER, "uid-1", "10.244.2.7");
-        assertThat(at("10.244.2.7")).isEqualTo(PolicyPod.of(WEB));
-        assertThat(at("10.244.2.2")).isEqualTo(PolicyPod.UNKNOWN);
+        assertThat(at("10.244.2.7")).isEqualTo(PolicyPodAttributes.of(WEB));
+        assertThat(at("10.244.2.2")).isEqualTo(PolicyPodAttributes.UNKNOWN);
     }
 
     @Test
     void nodeCannotClaimForeignAddressesOrForeignPods() {
         report(PEER, "uid-1", "10.244.3.7");
         report(RandomPolicyWorld.node(3), "uid-1", "10.244.3.8");
-        assertThat(at("10.244.3.7")).isEqualTo(PolicyPod.UNKNOWN);
-        assertThat(at("10.244.3.8")).isEqualTo(PolicyPod.UNKNOWN);
+        assertThat(at("10.244.3.7")).isEqualTo(PolicyPodAttributes.UNKNOWN);
+        assertThat(at("10.244.3.8")).isEqualTo(PolicyPodAttributes.UNKNOWN);
     }
 
     @Test
@@ -67,14 +67,14 @@ class PodResolverTest {
         }
         reported.put(PEER, new PodAddresses(entries));
 
-        assertThat(at("10.244.2.8")).isEqualTo(PolicyPod.of(WEB));
-        assertThat(at("10.244.2.9")).isEqualTo(PolicyPod.UNKNOWN);
+        assertThat(at("10.244.2.8")).isEqualTo(PolicyPodAttributes.of(WEB));
+        assertThat(at("10.244.2.9")).isEqualTo(PolicyPodAttributes.UNKNOWN);
     }
 
     @Test
     void recreatedPodDoesNotInheritTheLabelsOfItsPredecessor() {
         report(PEER, "uid-2", "10.244.2.2");
-        assertThat(at("10.244.2.2")).isEqualTo(PolicyPod.UNKNOWN);
+        assertThat(at("10.244.2.2")).isEqualTo(PolicyPodAttributes.UNKNOWN);
     }
 
     @Test
@@ -99,9 +99,9 @@ class PodResolverTest {
                         pod("x", "misplaced", "10.244.3.2", 80),
                         pod("x", "old", "172.20.0.6", 80),
                         pod("x", "new", "172.20.0.6", 80));
-        assertThat(at("172.20.0.5")).isEqualTo(PolicyPod.of(database));
-        assertThat(at("10.244.3.2")).isEqualTo(PolicyPod.UNKNOWN);
-        assertThat(at("172.20.0.6")).isEqualTo(PolicyPod.UNKNOWN);
+        assertThat(at("172.20.0.5")).isEqualTo(PolicyPodAttributes.of(database));
+        assertThat(at("10.244.3.2")).isEqualTo(PolicyPodAttributes.UNKNOWN);
+        assertThat(at("172.20.0.6")).isEqualTo(PolicyPodAttributes.UNKNOWN);
         assertThat(at("172.20.0.7")).isNull();
     }
 
@@ -111,11 +111,11 @@ class PodResolverTest {
         var labels = Map.of("app", "job");
         attachments.add(new PodAttachment("veth1", "x", "job", "uid-1", addresses, Bytes.EMPTY));
         running.add(runningJob(List.of(IpAddress.parse("10.244.1.3")), labels));
-        assertThat(at("10.244.1.2")).isEqualTo(new PolicyPod("x", "job", null, null));
+        assertThat(at("10.244.1.2")).isEqualTo(new PolicyPodAttributes("x", "job", null, null));
         running.set(0, runningJob(addresses, Map.of()));
-        assertThat(at("10.244.1.2")).isEqualTo(new PolicyPod("x", "job", null, null));
+        assertThat(at("10.244.1.2")).isEqualTo(new PolicyPodAttributes("x", "job", null, null));
         running.set(0, runningJob(addresses, labels));
-        assertThat(at("10.244.1.2")).isEqualTo(new PolicyPod("x", "job", labels, null));
+        assertThat(at("10.244.1.2")).isEqualTo(new PolicyPodAttributes("x", "job", labels, null));
     }
 
     private static RunningPod runningJob(List<IpAddress> addresses, Map<String, String> labels) {
@@ -127,7 +127,7 @@ class PodResolverTest {
         reported.put(node, new PodAddresses(List.of(entry)));
     }
 
-    private @Nullable PolicyPod at(String address) {
+    private @Nullable PolicyPodAttributes at(String address) {
         var snapshot = new Snapshot(true, true, 0, Map.of(), Map.of(), cloudPods);
         var policies = new TrustedPolicies(snapshot, false, nodePods, reported);
         var inputs =
@@ -137,7 +137,7 @@ class PodResolverTest {
                         policies,
                         attachments,
                         running,
-                        AddressSubstitutions.NONE);
+                        GatewayAddressSubstitutions.NONE);
         return PodResolver.of(inputs).end(IpAddress.parse(address)).pod();
     }
 }

@@ -19,8 +19,8 @@ import io.selvedge.model.NodePods;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PodSelector;
 import io.selvedge.plan.policy.PolicyResource.AddressElement;
+import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
 import io.selvedge.plan.policy.PolicyResource.Chain;
-import io.selvedge.plan.policy.PolicyResource.OpenPort;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
 import java.util.Comparator;
@@ -46,7 +46,7 @@ class PolicyCompilerTest {
     @Test
     void podThatNoPolicySelectsHasOnlyAnOpenPort() {
         put(policy("y", "other", INGRESS, rule(ACCEPT, app("x", "a"))));
-        assertThat(update().added()).hasSize(2).allMatch(OpenPort.class::isInstance);
+        assertThat(update().added()).hasSize(2).allMatch(AllowedBridgePort.class::isInstance);
     }
 
     @Test
@@ -124,9 +124,9 @@ class PolicyCompilerTest {
 
     @Test
     void namesDoNotDependOnSeparatorsInTheInput() {
-        assertThat(PolicySet.uniqueName("pods", List.of("a", "1:b")))
-                .isNotEqualTo(PolicySet.uniqueName("pods", List.of("a1:", "b")))
-                .isNotEqualTo(PolicySet.uniqueName("pods", List.of("a3:1:b")))
+        assertThat(PolicySetDefinition.uniqueName("pods", List.of("a", "1:b")))
+                .isNotEqualTo(PolicySetDefinition.uniqueName("pods", List.of("a1:", "b")))
+                .isNotEqualTo(PolicySetDefinition.uniqueName("pods", List.of("a3:1:b")))
                 .matches("[a-z0-9_]+");
     }
 
@@ -162,6 +162,6 @@ class PolicyCompilerTest {
                         snapshot, false, Map.of(self, new NodePods(localPods)), Map.of()),
                 attachments,
                 List.of(),
-                AddressSubstitutions.NONE);
+                GatewayAddressSubstitutions.NONE);
     }
 }

@@ -28,7 +28,7 @@ import io.selvedge.model.NetworkPolicy.Port;
 import io.selvedge.model.NetworkPolicy.Rule;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.plan.policy.PolicyConnection.End;
-import io.selvedge.plan.policy.PolicyConnection.Relation;
+import io.selvedge.plan.policy.PolicyConnection.EndRelation;
 import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +41,8 @@ import org.junit.jupiter.api.Test;
 class PolicyEvaluatorTest {
     private static final End CLIENT = end(pod("x", "client", "10.244.1.2", 81));
     private static final End SERVER = end(pod("y", "server", "10.244.2.2", 80));
-    private static final End UNKNOWN = new End(PolicyPod.UNKNOWN, IpAddress.parse("10.244.3.2"));
+    private static final End UNKNOWN =
+            new End(PolicyPodAttributes.UNKNOWN, IpAddress.parse("10.244.3.2"));
     private static final End HOST = new End(null, IpAddress.parse("192.0.2.1"));
     private static final PolicyConnection HTTP = tcp(CLIENT, SERVER, 80);
     private static final NetworkPolicy ISOLATE = policy("y", "isolate", INGRESS);
@@ -98,9 +99,9 @@ class PolicyEvaluatorTest {
 
     @Test
     void onlyClusterPoliciesDenyTheOwnNodeAndOnlyAsServer() {
-        var toNode = new PolicyConnection(CLIENT, HOST, TCP, 53, Relation.TO_OWN_NODE);
-        var fromNode = new PolicyConnection(HOST, SERVER, TCP, 80, Relation.FROM_OWN_NODE);
-        var hairpin = new PolicyConnection(SERVER, SERVER, TCP, 80, Relation.SAME_POD);
+        var toNode = new PolicyConnection(CLIENT, HOST, TCP, 53, EndRelation.TO_OWN_NODE);
+        var fromNode = new PolicyConnection(HOST, SERVER, TCP, 80, EndRelation.FROM_OWN_NODE);
+        var hairpin = new PolicyConnection(SERVER, SERVER, TCP, 80, EndRelation.SAME_POD);
         assertThat(with(policy("x", "isolate", EGRESS)).allows(toNode)).isTrue();
         assertThat(with(clusterPolicy(ADMIN, 1, EGRESS, rule(DENY))).allows(toNode)).isFalse();
         assertThat(with(clusterPolicy(BASELINE, 1, EGRESS, rule(DENY))).allows(toNode)).isFalse();
@@ -154,6 +155,6 @@ class PolicyEvaluatorTest {
     }
 
     private static End end(PodIdentity pod) {
-        return new End(PolicyPod.of(pod), pod.addresses().getFirst());
+        return new End(PolicyPodAttributes.of(pod), pod.addresses().getFirst());
     }
 }

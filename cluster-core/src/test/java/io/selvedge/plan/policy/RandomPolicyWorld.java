@@ -130,11 +130,11 @@ public final class RandomPolicyWorld {
                         snapshot(), false, new TreeMap<>(nodePods), new TreeMap<>(podAddresses)),
                 List.copyOf(attachments.values()),
                 List.copyOf(running.values()),
-                AddressSubstitutions.NONE);
+                GatewayAddressSubstitutions.NONE);
     }
 
     /** Returns the inputs of a node that reaches some servers at gateway addresses. */
-    public PolicyInputs inputs(AddressSubstitutions substitutions) {
+    public PolicyInputs inputs(GatewayAddressSubstitutions substitutions) {
         var plain = inputs();
         return new PolicyInputs(
                 SELF,
@@ -173,8 +173,8 @@ public final class RandomPolicyWorld {
     /**
      * Returns a pod that has the known attributes of the given pod, and random other attributes.
      */
-    PolicyPod complete(PolicyPod pod) {
-        return new PolicyPod(
+    PolicyPodAttributes complete(PolicyPodAttributes pod) {
+        return new PolicyPodAttributes(
                 pod.namespace().isEmpty() ? pick(NAMESPACES) : pod.namespace(),
                 pod.name(),
                 pod.labels() == null ? labels() : pod.labels(),

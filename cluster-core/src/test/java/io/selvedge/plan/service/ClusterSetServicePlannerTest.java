@@ -53,7 +53,7 @@ class ClusterSetServicePlannerTest {
 
         set.down(SHANGHAI);
         assertThat(backends(80)).containsExactly(OWN_EDGE, IN_SUZHOU);
-        set.link(CONNECTOR, PeerLink.State.DOWN);
+        set.link(CONNECTOR, DampedPeerState.State.DOWN);
         assertThat(backends(80)).containsExactly(OWN_EDGE);
     }
 

@@ -34,7 +34,7 @@ class DnsFallbackPlanTest {
         assertThat(plan(0, Mode.CONNECTOR).listeners()).containsExactly(gateway(0));
         assertThat(plan(0, Mode.SITE).redirects()).as("a connector uses no edge").isEmpty();
 
-        fabric.link(0, PeerLink.State.DOWN, 0);
+        fabric.link(0, DampedPeerState.State.DOWN, 0);
 
         assertThat(plan(1, Mode.CONNECTOR).redirects()).isEmpty();
         assertThat(plan(1, Mode.CONNECTOR).addresses()).isEqualTo(DNS);
@@ -47,7 +47,7 @@ class DnsFallbackPlanTest {
                 .containsExactly(gateway(2));
         assertThat(plan(1, Mode.SITE).listeners()).containsExactly(gateway(1));
 
-        fabric.link(2, PeerLink.State.DOWN, 0);
+        fabric.link(2, DampedPeerState.State.DOWN, 0);
 
         assertThat(plan(1, Mode.SITE).redirects())
                 .extracting(Redirect::server)
@@ -80,7 +80,7 @@ class DnsFallbackPlanTest {
 
     @Test
     void redirectsAddressOfKubeDns() {
-        var path = PodDnsPath.of(facts(1), DNS);
+        var path = PodDnsAddresses.of(facts(1), DNS);
 
         assertThat(DnsFallbackPlan.of(facts(1), Mode.CONNECTOR, path).redirects())
                 .extracting(Redirect::address)
@@ -105,7 +105,8 @@ class DnsFallbackPlanTest {
     }
 
     private DnsFallbackPlan plan(int node, Mode mode) {
-        return DnsFallbackPlan.of(facts(node), mode, new PodDnsPath(List.of(), DNS, List.of()));
+        return DnsFallbackPlan.of(
+                facts(node), mode, new PodDnsAddresses(List.of(), DNS, List.of()));
     }
 
     private ServiceDnsSnapshot facts(int node) {

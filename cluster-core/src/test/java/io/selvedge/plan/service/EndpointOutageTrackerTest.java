@@ -8,7 +8,7 @@ import static io.selvedge.plan.service.EndpointOutageTracker.WATCH_SKEW_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Intent.ServiceIntent;
-import io.selvedge.model.ServiceSpec.Condition;
+import io.selvedge.model.ServiceSpec.EndpointCondition;
 import io.selvedge.model.ServiceSpec.EndpointFlag;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.PodAttributes;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 /** Tests how the authority publishes one pod while its Node and its EndpointSlices change. */
 class EndpointOutageTrackerTest {
     private static final PodAttributes READY = PodAttributes.DEFAULT;
-    private static final PodAttributes UNREADY = READY.withCondition(Condition.UNREADY);
+    private static final PodAttributes UNREADY = READY.withCondition(EndpointCondition.UNREADY);
 
     private final SortedMap<String, ServiceIntent> listed = new TreeMap<>();
     private EndpointOutageTracker tracker = new EndpointOutageTracker();

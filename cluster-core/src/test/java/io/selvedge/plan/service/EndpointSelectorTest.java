@@ -13,15 +13,15 @@ import static io.selvedge.replication.gossip.TestRecords.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.LocalPods;
-import io.selvedge.model.LocalPods.Claim;
+import io.selvedge.model.LocalServicePods;
+import io.selvedge.model.LocalServicePods.ReportedState;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.ServiceSpec.Condition;
+import io.selvedge.model.ServiceSpec.EndpointCondition;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.PodAttributes;
 import io.selvedge.model.ServiceSpec.TopologyLevel;
-import io.selvedge.plan.service.PeerLink.State;
+import io.selvedge.plan.service.DampedPeerState.State;
 import io.selvedge.replication.gossip.TestRecords;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 /** Tests which service endpoints node 1 selects. */
 class EndpointSelectorTest {
     private static final PodAttributes DRAINING =
-            PodAttributes.DEFAULT.withCondition(Condition.DRAINING);
+            PodAttributes.DEFAULT.withCondition(EndpointCondition.DRAINING);
 
     private final ServiceFixture fixture = new ServiceFixture();
 
@@ -98,7 +98,7 @@ class EndpointSelectorTest {
                                                 pod(
                                                         1,
                                                         PodAttributes.DEFAULT.withCondition(
-                                                                Condition.UNREADY)),
+                                                                EndpointCondition.UNREADY)),
                                                 pod(2),
                                                 pod(16)))
                                 .dnsEndpoints(true))
@@ -145,7 +145,7 @@ class EndpointSelectorTest {
                                         pod(
                                                 16,
                                                 PodAttributes.DEFAULT.withCondition(
-                                                        Condition.UNREADY)))))
+                                                        EndpointCondition.UNREADY)))))
                 .as("only hints of ready endpoints apply")
                 .startsWith("ZONE_HINTS: 2.7;");
     }
@@ -182,7 +182,7 @@ class EndpointSelectorTest {
                                         pod(
                                                 2,
                                                 PodAttributes.DEFAULT.withCondition(
-                                                        Condition.UNREADY)))))
+                                                        EndpointCondition.UNREADY)))))
                 .isEqualTo("ALL: 1.7; 2.7 UNREADY");
         var frontend = fixture.planner(till(pod(1, DRAINING), pod(2))).frontends().getFirst();
         assertThat(frontend.backends()).hasToString("[10.244.2.7:5353]");
@@ -269,10 +269,10 @@ class EndpointSelectorTest {
     void nodeClaimsOverrideApiForItsOwnPods() {
         fixture.claims(
                 2,
-                entry("till-2", "10.244.2.7", Claim.GONE),
-                entry("till-2", "10.244.2.8", Claim.READY));
-        fixture.claims(16, entry("till-16", "10.244.16.7", Claim.READY));
-        fixture.claims(17, entry("till-17", "10.244.17.7", Claim.UNREADY));
+                entry("till-2", "10.244.2.7", ReportedState.GONE),
+                entry("till-2", "10.244.2.8", ReportedState.READY));
+        fixture.claims(16, entry("till-16", "10.244.16.7", ReportedState.READY));
+        fixture.claims(17, entry("till-17", "10.244.17.7", ReportedState.UNREADY));
         assertThat(
                         verdicts(
                                 till(
@@ -280,14 +280,14 @@ class EndpointSelectorTest {
                                         pod(
                                                 16,
                                                 PodAttributes.DEFAULT.withCondition(
-                                                        Condition.UNREADY)),
+                                                        EndpointCondition.UNREADY)),
                                         pod(17))))
                 .isEqualTo("ALL: 16.7 2.8; 2.7 STALE, 17.7 UNREADY");
     }
 
     @Test
     void addsHintsToPodClaimedByNode() {
-        fixture.claims(1, entry("new", "10.244.1.9", Claim.READY));
+        fixture.claims(1, entry("new", "10.244.1.9", ReportedState.READY));
         assertThat(verdicts(till(hinted(2, "node2", "a")))).startsWith("NODE_HINTS: 1.9;");
     }
 
@@ -295,13 +295,13 @@ class EndpointSelectorTest {
     void ignoresClaimFromUnrelatedSiteOrWithForeignAddress() {
         fixture.claims(
                 16,
-                entry("thief", "10.244.16.9", Claim.READY),
-                entry("till-2", "10.244.2.7", Claim.GONE));
+                entry("thief", "10.244.16.9", ReportedState.READY),
+                entry("till-2", "10.244.2.7", ReportedState.GONE));
         assertThat(verdicts(till(pod(2)))).isEqualTo("ALL: 2.7; ");
         fixture.claims(
                 17,
-                entry("moved", "10.244.17.9", Claim.READY),
-                entry("forged", "10.244.2.9", Claim.READY));
+                entry("moved", "10.244.17.9", ReportedState.READY),
+                entry("forged", "10.244.2.9", ReportedState.READY));
         assertThat(verdicts(till(pod(18))))
                 .startsWith("ALL: 18.7 ")
                 .contains("17.9")
@@ -319,7 +319,7 @@ class EndpointSelectorTest {
         fixture.link(0, State.DOWN, 0);
         fixture.link(2, State.DOWN, 0);
         assertThat(verdicts(service)).isEqualTo("ALL: 1.7 16.7; 2.7 UNREADY");
-        fixture.claims(1, entry("till-1", "10.244.1.7", Claim.UNREADY));
+        fixture.claims(1, entry("till-1", "10.244.1.7", ReportedState.UNREADY));
         assertThat(verdicts(service)).isEqualTo("ALL: 16.7; 1.7 UNREADY, 2.7 UNREADY");
         assertThat(fixture.planner(service).dnsEndpoints(false))
                 .filteredOn(DnsRankedEndpoint::isPublished)
@@ -329,7 +329,7 @@ class EndpointSelectorTest {
     @Test
     void usesEvictedOrUnconfirmedPodOnlyAsLastResort() {
         var evicted = pod(1, unready(1, NODE_UNKNOWN).attributes().withFlag(TERMINATING));
-        fixture.claims(1, entry("till-1", "10.244.1.7", Claim.READY));
+        fixture.claims(1, entry("till-1", "10.244.1.7", ReportedState.READY));
         assertThat(verdicts(till(evicted, unready(2, NODE_RETURNED), pod(16))))
                 .isEqualTo("ALL: 16.7; 1.7 DRAINING, 2.7 UNCONFIRMED");
         fixture.claims(1);
@@ -342,16 +342,16 @@ class EndpointSelectorTest {
         var attributes = unready(2, NODE_UNKNOWN).attributes();
         var service = till(new Pod(node(2), "host", IpAddress.parse("192.168.0.2"), attributes));
         assertThat(verdicts(service)).isEqualTo("ALL: 2.1; ");
-        fixture.claims(2, entry("host", "10.244.2.1", Claim.UNREADY));
+        fixture.claims(2, entry("host", "10.244.2.1", ReportedState.UNREADY));
         assertThat(verdicts(service)).isEqualTo("ALL: ; 2.1 UNREADY");
     }
 
     @Test
     void ignoresOutdatedClaimOnceApiHasLeftPodOut() {
-        var moved = entry("till-2", "10.244.2.8", Claim.READY);
+        var moved = entry("till-2", "10.244.2.8", ReportedState.READY);
         fixture.claims(
                 2,
-                new LocalPods.Entry(
+                new LocalServicePods.Entry(
                         moved.service(), moved.pod(), moved.address(), moved.claim(), 0, true));
         assertThat(verdicts(till(pod(1), pod(2)))).contains("2.8");
         assertThat(verdicts(till(pod(1)))).isEqualTo("ALL: 1.7; ");
@@ -369,7 +369,9 @@ class EndpointSelectorTest {
     }
 
     private static Pod unready(int node, ServiceSpec.EndpointFlag flag) {
-        return pod(node, PodAttributes.DEFAULT.withCondition(Condition.UNREADY).withFlag(flag));
+        return pod(
+                node,
+                PodAttributes.DEFAULT.withCondition(EndpointCondition.UNREADY).withFlag(flag));
     }
 
     private static Pod hinted(int node, String forNode, String forZone) {

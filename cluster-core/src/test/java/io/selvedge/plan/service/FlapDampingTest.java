@@ -8,7 +8,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.liveness.LatencyClassifier;
-import io.selvedge.plan.service.PeerLink.State;
+import io.selvedge.plan.service.DampedPeerState.State;
 import io.selvedge.replication.gossip.TestRecords;
 import java.util.ArrayList;
 import java.util.Map;
@@ -48,7 +48,7 @@ class FlapDampingTest {
 
         assertThat(damping.at(FlapDamping.DOWN_DELAY_MILLIS - 1)).isSameAs(links);
         assertThat(damping.at(FlapDamping.DOWN_DELAY_MILLIS).values())
-                .extracting(PeerLink::state)
+                .extracting(DampedPeerState::state)
                 .containsExactly(State.DOWN);
     }
 

@@ -6,14 +6,14 @@ import static io.selvedge.testing.TestCluster.BEIJING;
 import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
 
-import io.selvedge.model.ClusterProfile;
-import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.ExportedEdge;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordVersion;
+import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
@@ -54,7 +54,7 @@ public final class GlobalServiceFixture {
     public static final int EDGE = 1;
     private static final String COMMUNITY = "all";
 
-    public final Map<Subject, PeerLink> links = new HashMap<>();
+    public final Map<Subject, DampedPeerState> links = new HashMap<>();
     public TrustedServices services = TrustedServices.NONE;
     public TrustedExports exports = TrustedExports.NONE;
     public View view;
@@ -65,7 +65,7 @@ public final class GlobalServiceFixture {
         for (var each : List.of(BEIJING, SHANGHAI, SUZHOU, BERLIN)) {
             var plain = each.profile();
             var profile =
-                    new ClusterProfile(
+                    new MemberClusterProfile(
                             each.number() < 2 ? "east" : each.name(),
                             each.equals(BERLIN) ? "europe" : "china",
                             plain.trust(),
@@ -114,15 +114,15 @@ public final class GlobalServiceFixture {
 
     /** Lets the connector report these clusters as down, and all others as reachable. */
     public void down(TestCluster... clusters) {
-        var routes = new TreeMap<String, ClusterRoutes.Route>();
+        var routes = new TreeMap<String, RemoteClusterRoutes.Route>();
         for (var each : REMOTES) {
             var state =
                     List.of(clusters).contains(each)
-                            ? ClusterRoutes.State.DOWN
-                            : ClusterRoutes.State.DIRECT;
-            routes.put(each.name(), new ClusterRoutes.Route(state, "cloud1", 0));
+                            ? RemoteClusterRoutes.State.DOWN
+                            : RemoteClusterRoutes.State.DIRECT;
+            routes.put(each.name(), new RemoteClusterRoutes.Route(state, "cloud1", 0));
         }
-        publish(CONNECTOR, new ClusterRoutes(routes));
+        publish(CONNECTOR, new RemoteClusterRoutes(routes));
     }
 
     /** Replaces a cluster's members of the shared Community. */
@@ -159,15 +159,15 @@ public final class GlobalServiceFixture {
                                 new ExportedEdge("edge1", key, addresses, 0, null)));
     }
 
-    public void link(int node, PeerLink.State state) {
-        links.put(BEIJING.subject(node), new PeerLink(state, 0, 0));
+    public void link(int node, DampedPeerState.State state) {
+        links.put(BEIJING.subject(node), new DampedPeerState(state, 0, 0));
     }
 
     /** Returns the pod with the address 7 and the hostname {@code till-NODE} on a node. */
     public static Pod pod(TestCluster cluster, int node) {
         var attributes =
                 new ServiceSpec.PodAttributes(
-                        ServiceSpec.Condition.READY,
+                        ServiceSpec.EndpointCondition.READY,
                         "",
                         "till-" + node,
                         List.of(),
@@ -194,7 +194,7 @@ public final class GlobalServiceFixture {
                 List.of(IpAddress.parse(clusterIp)),
                 new TreeSet<>(Set.of(WEB)),
                 0,
-                ServiceSpec.Distribution.EVEN,
+                ServiceSpec.TrafficDistribution.EVEN,
                 new TreeSet<>(),
                 new ServiceSpec.Options(
                         new TreeMap<>(Map.of("app", name)),

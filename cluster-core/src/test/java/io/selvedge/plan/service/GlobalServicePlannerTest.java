@@ -17,9 +17,9 @@ import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.DerivedServiceNames;
-import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.RemoteEdgeTunnels;
 import io.selvedge.model.ServiceSpec;
@@ -52,11 +52,13 @@ class GlobalServicePlannerTest {
 
         set.publish(
                 EDGE,
-                new LocalPods(
+                new LocalServicePods(
                         new TreeSet<>(
                                 Set.of(
                                         ServiceFixture.entry(
-                                                "till-1", "10.100.1.7", LocalPods.Claim.GONE))),
+                                                "till-1",
+                                                "10.100.1.7",
+                                                LocalServicePods.ReportedState.GONE))),
                         false));
         assertThat(backends(NEAREST, 80)).containsExactly("10.101.0.7:8080");
         set.down(SHANGHAI);
@@ -69,7 +71,7 @@ class GlobalServicePlannerTest {
 
     @Test
     void treatsAllClustersAsDownWithoutConnector() {
-        set.link(CONNECTOR, PeerLink.State.DOWN);
+        set.link(CONNECTOR, DampedPeerState.State.DOWN);
 
         assertThat(backends(NEAREST, 80)).isEmpty();
     }
@@ -78,7 +80,7 @@ class GlobalServicePlannerTest {
     void usesEndpointsOfDirectlyReachableEdgeWithoutConnector() {
         set.export(SUZHOU, till(pod(SUZHOU, CONNECTOR), pod(SUZHOU, EDGE)));
         set.offerTunnel(SUZHOU);
-        set.link(CONNECTOR, PeerLink.State.DOWN);
+        set.link(CONNECTOR, DampedPeerState.State.DOWN);
         assertThat(backends(NEAREST, 80)).isEmpty();
         set.publish(
                 EDGE, new RemoteEdgeTunnels(new TreeSet<>(Set.of(new Subject("suzhou", "edge1")))));
@@ -112,7 +114,7 @@ class GlobalServicePlannerTest {
         set.share(SHANGHAI, "edge1");
         assertThat(backends(NEAREST, 80)).containsExactly("10.102.0.7:8080");
 
-        set.share(BEIJING, ClusterAdmission.CLOUD_MEMBER);
+        set.share(BEIJING, ClusterSetAdmission.CLOUD_MEMBER);
         assertThat(backends(NEAREST, 80)).isEmpty();
     }
 

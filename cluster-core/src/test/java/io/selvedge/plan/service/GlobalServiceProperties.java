@@ -12,9 +12,9 @@ import static io.selvedge.plan.service.GlobalServiceFixture.till;
 import static io.selvedge.testing.TestCluster.BEIJING;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.DerivedServiceNames;
-import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.testing.TestCluster;
@@ -85,23 +85,25 @@ class GlobalServiceProperties {
                                     ? till(pod(BEIJING, node))
                                     : ServiceSpec.tombstone("shop", "till"));
             case 3 -> set.down(flag ? new TestCluster[] {remote} : new TestCluster[0]);
-            case 4 -> set.link(node, List.of(PeerLink.State.values()).get(choice / 6 % 4));
+            case 4 -> set.link(node, List.of(DampedPeerState.State.values()).get(choice / 6 % 4));
             case 5 ->
                     set.share(
                             flag ? remote : BEIJING,
-                            node == EDGE ? "edge1" : ClusterAdmission.CLOUD_MEMBER);
+                            node == EDGE ? "edge1" : ClusterSetAdmission.CLOUD_MEMBER);
             default ->
                     set.publish(
                             EDGE,
-                            new LocalPods(
+                            new LocalServicePods(
                                     new TreeSet<>(
                                             Set.of(
                                                     ServiceFixture.entry(
                                                             "till-1",
                                                             "10.100.1.7",
                                                             flag
-                                                                    ? LocalPods.Claim.GONE
-                                                                    : LocalPods.Claim.READY))),
+                                                                    ? LocalServicePods.ReportedState
+                                                                            .GONE
+                                                                    : LocalServicePods.ReportedState
+                                                                            .READY))),
                                     false));
         }
     }

@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.ServiceSpec.Condition;
+import io.selvedge.model.ServiceSpec.EndpointCondition;
 import io.selvedge.plan.service.RunningPod.Readiness;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.wire.RecordCodec;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  */
 class LocalPodReporterTest {
     private static final ServiceSpec.Pod UNREADY =
-            pod(1, ServiceSpec.PodAttributes.DEFAULT.withCondition(Condition.UNREADY));
+            pod(1, ServiceSpec.PodAttributes.DEFAULT.withCondition(EndpointCondition.UNREADY));
     private static final ServiceSpec.Pod UNKNOWN =
             UNREADY.withAttributes(
                     UNREADY.attributes().withFlag(ServiceSpec.EndpointFlag.NODE_UNKNOWN));
@@ -35,9 +35,9 @@ class LocalPodReporterTest {
 
     private final ServiceFixture fixture = new ServiceFixture();
     private LocalPodReporter reporter =
-            new LocalPodReporter(TestRecords.node(1), LocalPods.NONE, 0);
+            new LocalPodReporter(TestRecords.node(1), LocalServicePods.NONE, 0);
     private List<RunningPod> running = List.of(running("till-1", 7, Readiness.UNKNOWN));
-    private LocalPods reported = LocalPods.NONE;
+    private LocalServicePods reported = LocalServicePods.NONE;
     private boolean disconnected;
     private long now;
 
@@ -125,7 +125,7 @@ class LocalPodReporterTest {
         assertThat(after(0) + after(60_000)).doesNotContain("READY");
         disconnected = true;
         assertThat(after(0) + after(60_000)).doesNotContain("READY");
-        reporter = new LocalPodReporter(TestRecords.node(1), LocalPods.NONE, now);
+        reporter = new LocalPodReporter(TestRecords.node(1), LocalServicePods.NONE, now);
         assertThat(after(0) + after(60_000))
                 .as("without a record")
                 .isEqualTo("demoted 9 RUNNING".repeat(2));

@@ -14,7 +14,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Pod;
@@ -65,12 +65,14 @@ class ServiceExporterTest {
         set.put(till(pod(BEIJING, CONNECTOR), pod(BEIJING, EDGE)));
         assertThat(addresses(LATER)).containsExactly("10.100.0.7", "10.100.1.7");
 
-        var gone = ServiceFixture.entry("till-1", "10.100.1.7", LocalPods.Claim.GONE);
-        var moved = ServiceFixture.entry("till-1", "10.100.1.9", LocalPods.Claim.READY);
-        set.publish(EDGE, new LocalPods(new TreeSet<>(Set.of(gone, moved)), false));
+        var gone =
+                ServiceFixture.entry("till-1", "10.100.1.7", LocalServicePods.ReportedState.GONE);
+        var moved =
+                ServiceFixture.entry("till-1", "10.100.1.9", LocalServicePods.ReportedState.READY);
+        set.publish(EDGE, new LocalServicePods(new TreeSet<>(Set.of(gone, moved)), false));
         assertThat(addresses(LATER)).containsExactly("10.100.0.7", "10.100.1.9");
 
-        set.link(EDGE, PeerLink.State.DOWN);
+        set.link(EDGE, DampedPeerState.State.DOWN);
         assertThat(addresses(LATER)).containsExactly("10.100.0.7");
     }
 
@@ -119,7 +121,7 @@ class ServiceExporterTest {
     void keepsEndpointAfterRestartUntilItsNodeHadTimeToConnect() {
         set.put(till(pod(BEIJING, EDGE)));
         set.export(BEIJING, till(pod(BEIJING, EDGE)));
-        set.link(EDGE, PeerLink.State.DOWN);
+        set.link(EDGE, DampedPeerState.State.DOWN);
 
         assertThat(addresses(LATER - 1)).containsExactly("10.100.1.7");
         assertThat(exporter.due()).isEqualTo(LATER);
@@ -134,7 +136,7 @@ class ServiceExporterTest {
 
         probes.put(BEIJING.subject(EDGE), new FlapDamping.ProbeResult(PathHealth.HEALTHY, 0));
         assertThat(addresses(2)).containsExactly("10.100.1.7");
-        set.link(EDGE, PeerLink.State.DOWN);
+        set.link(EDGE, DampedPeerState.State.DOWN);
         assertThat(addresses(3)).isEmpty();
     }
 

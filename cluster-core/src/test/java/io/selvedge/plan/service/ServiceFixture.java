@@ -10,7 +10,7 @@ import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudToEdgePolicy;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
@@ -57,7 +57,7 @@ public final class ServiceFixture {
                     false,
                     List.of(IpAddress.parse("192.0.2.53")));
 
-    final Map<Subject, PeerLink> links = new HashMap<>();
+    final Map<Subject, DampedPeerState> links = new HashMap<>();
     TrustedServices services = TrustedServices.NONE;
     View view;
     private long sequence;
@@ -153,16 +153,17 @@ public final class ServiceFixture {
         view = view.update(Map.of(scope, stored));
     }
 
-    public void claims(int number, LocalPods.Entry... entries) {
-        publish(number, new LocalPods(new TreeSet<>(List.of(entries)), false));
+    public void claims(int number, LocalServicePods.Entry... entries) {
+        publish(number, new LocalServicePods(new TreeSet<>(List.of(entries)), false));
     }
 
-    public static LocalPods.Entry entry(String pod, String address, LocalPods.Claim claim) {
-        return new LocalPods.Entry(TILL, pod, IpAddress.parse(address), claim, 0, false);
+    public static LocalServicePods.Entry entry(
+            String pod, String address, LocalServicePods.ReportedState claim) {
+        return new LocalServicePods.Entry(TILL, pod, IpAddress.parse(address), claim, 0, false);
     }
 
-    public void link(int number, PeerLink.State state, int distance) {
-        links.put(node(number), new PeerLink(state, distance, 0));
+    public void link(int number, DampedPeerState.State state, int distance) {
+        links.put(node(number), new DampedPeerState(state, distance, 0));
     }
 
     /** Returns the pod {@code till-N} on node N. */
@@ -195,8 +196,8 @@ public final class ServiceFixture {
                 new TreeSet<>(List.of(new ServiceSpec.Port("", "UDP", 53, 5353, 30_000 + address))),
                 0,
                 nearness.isEmpty()
-                        ? ServiceSpec.Distribution.EVEN
-                        : ServiceSpec.Distribution.NEAREST,
+                        ? ServiceSpec.TrafficDistribution.EVEN
+                        : ServiceSpec.TrafficDistribution.NEAREST,
                 new TreeSet<>(pods),
                 new ServiceSpec.Options(
                         new TreeMap<>(Map.of("app", name)),

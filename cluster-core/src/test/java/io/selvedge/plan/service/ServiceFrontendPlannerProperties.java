@@ -5,7 +5,7 @@ package io.selvedge.plan.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.gossip.TestRecords;
@@ -57,7 +57,7 @@ class ServiceFrontendPlannerProperties {
             case 0 ->
                     fixture.link(
                             node,
-                            List.of(PeerLink.State.values()).get(random.nextInt(4)),
+                            List.of(DampedPeerState.State.values()).get(random.nextInt(4)),
                             random.nextInt(4));
             case 1 ->
                     fixture.community(
@@ -73,12 +73,13 @@ class ServiceFrontendPlannerProperties {
             case 4, 5 ->
                     fixture.claims(
                             node,
-                            new LocalPods.Entry(
+                            new LocalServicePods.Entry(
                                     "shop/s" + service,
                                     "till-" + node,
                                     IpAddress.parse(
                                             "10.244.%d.%d".formatted(node, 7 + random.nextInt(2))),
-                                    List.of(LocalPods.Claim.values()).get(random.nextInt(4)),
+                                    List.of(LocalServicePods.ReportedState.values())
+                                            .get(random.nextInt(4)),
                                     0,
                                     false));
             default ->

@@ -16,7 +16,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.ServiceSpec.Condition;
+import io.selvedge.model.ServiceSpec.EndpointCondition;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.PodAttributes;
 import io.selvedge.plan.Planner;
@@ -70,7 +70,7 @@ class ServicePlannerTest {
     void outageOfNodeChangesNeitherExternalAddressesNorHealthCheckNorDns() {
         var unknown =
                 PodAttributes.DEFAULT
-                        .withCondition(Condition.UNREADY)
+                        .withCondition(EndpointCondition.UNREADY)
                         .withFlag(ServiceSpec.EndpointFlag.NODE_UNKNOWN);
         for (int node : List.of(1, 2, 3)) {
             assertThat(externals(local(pod(node, unknown))))
@@ -152,7 +152,7 @@ class ServicePlannerTest {
 
     @Test
     void healthCheckCountsOnlyReadyLocalEndpoints() {
-        var draining = pod(1, PodAttributes.DEFAULT.withCondition(Condition.DRAINING));
+        var draining = pod(1, PodAttributes.DEFAULT.withCondition(EndpointCondition.DRAINING));
         assertThat(fixture.planner(local(pod(1), pod(2))).healthCheck())
                 .isEqualTo(new ServicePlanner.HealthCheck("shop/till", 31_000, 1));
         assertThat(fixture.planner(local(draining, pod(2))).healthCheck())
@@ -200,7 +200,11 @@ class ServicePlannerTest {
         "198.51.100.9, true, STABLE, [198.51.100.9:6443], false"
     })
     void reachesApiServerThroughConnectorUnlessIsolated(
-            String server, boolean isolated, PeerLink.State link, String backends, boolean warns) {
+            String server,
+            boolean isolated,
+            DampedPeerState.State link,
+            String backends,
+            boolean warns) {
         var address = IpAddress.parse(server);
         fixture =
                 new ServiceFixture(

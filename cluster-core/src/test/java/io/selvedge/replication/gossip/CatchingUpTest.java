@@ -8,7 +8,7 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
 import io.selvedge.replication.trust.ScopeSubscriptions;
-import io.selvedge.wire.GossipMessage.Digests;
+import io.selvedge.wire.GossipMessage.ScopeDigests;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -88,7 +88,9 @@ class CatchingUpTest {
             answered =
                     authority.tick().size()
                             + authority
-                                    .receive(TestGossip.peer(1), new Digests(null, null, List.of()))
+                                    .receive(
+                                            TestGossip.peer(1),
+                                            new ScopeDigests(null, null, List.of()))
                                     .size();
         }
         assertThat(answered).as("datagrams in the last tick").isLessThan(10);
@@ -146,8 +148,9 @@ class CatchingUpTest {
                 .toList();
     }
 
-    private static Gossip.Published records(GossipRateLimitTier rateClass, int count, int version) {
-        return new Gossip.Published(
+    private static Gossip.RecordsPublished records(
+            GossipRateLimitTier rateClass, int count, int version) {
+        return new Gossip.RecordsPublished(
                 IntStream.range(0, count)
                         .mapToObj(number ->
                                 TestGossip.record(

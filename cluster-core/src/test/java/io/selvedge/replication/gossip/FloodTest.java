@@ -13,12 +13,12 @@ import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.wire.GossipMessage;
-import io.selvedge.wire.GossipMessage.Buckets;
-import io.selvedge.wire.GossipMessage.Digests;
-import io.selvedge.wire.GossipMessage.Listing;
+import io.selvedge.wire.GossipMessage.BucketDigests;
 import io.selvedge.wire.GossipMessage.Pull;
 import io.selvedge.wire.GossipMessage.Push;
+import io.selvedge.wire.GossipMessage.ScopeDigests;
 import io.selvedge.wire.GossipMessage.Summary;
+import io.selvedge.wire.GossipMessage.VersionListing;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -78,13 +78,14 @@ class FloodTest {
                         MESSAGES,
                         i -> new Summary(ReplicatedScopes.ALL, ReplicatedScopes.ALL, hash(i))),
                 new Flood("interests", MESSAGES, FloodTest::interests),
-                new Flood("buckets", MESSAGES, i -> new Buckets(null, 10, i % 1_000, longs(i))),
-                new Flood("many buckets", 3, i -> new Buckets(null, 10, 0, everyOther(i))),
-                new Flood("digests", 3, i -> new Digests(null, longs(-1 - i), List.of())),
+                new Flood(
+                        "buckets", MESSAGES, i -> new BucketDigests(null, 10, i % 1_000, longs(i))),
+                new Flood("many buckets", 3, i -> new BucketDigests(null, 10, 0, everyOther(i))),
+                new Flood("digests", 3, i -> new ScopeDigests(null, longs(-1 - i), List.of())),
                 new Flood(
                         "listings",
                         3,
-                        i -> new Listing(TestGossip.FABRIC, null, hash(-1 - i), List.of())),
+                        i -> new VersionListing(TestGossip.FABRIC, null, hash(-1 - i), List.of())),
                 new Flood("pulls", MESSAGES, i -> new Pull(TestGossip.FABRIC, List.of(hash(i)))),
                 new Flood("pushes", MESSAGES, i -> new Push(List.of(record(i % NODES).bytes()))));
     }
@@ -96,7 +97,7 @@ class FloodTest {
             records.add(record(node));
             records.add(TestGossip.record(1, "s" + node, node, RecordType.REVOCATION, 40));
         }
-        cloudNode.on(new Gossip.Published(records));
+        cloudNode.on(new Gossip.RecordsPublished(records));
         cloudNode.addSubscriber(1, new NeighbourInfo("s1", GossipRateLimitTier.AUTHORITY));
     }
 
@@ -121,8 +122,8 @@ class FloodTest {
     static Stream<GossipMessage> requests() {
         var stored = TestGossip.record(1, "s0", 2, RecordType.ENDPOINT, 900);
         return Stream.of(
-                new Digests(null, null, List.of()),
-                new Listing(TestGossip.FABRIC, null, null, List.of()),
+                new ScopeDigests(null, null, List.of()),
+                new VersionListing(TestGossip.FABRIC, null, null, List.of()),
                 new Pull(TestGossip.FABRIC, List.of(stored.slotHash())),
                 new Push(List.of(TestGossip.record(1, "s0", 1, RecordType.ENDPOINT, 900).bytes())));
     }
@@ -142,8 +143,9 @@ class FloodTest {
     void budgetDoesNotGrowWithOtherScopesOrReconnects() {
         var connector = connectorWith(20);
         connector.on(
-                new Gossip.Published(IntStream.range(0, NODES).mapToObj(i -> record(i)).toList()));
-        var request = new Listing(TestGossip.FABRIC, null, null, List.of());
+                new Gossip.RecordsPublished(
+                        IntStream.range(0, NODES).mapToObj(i -> record(i)).toList()));
+        var request = new VersionListing(TestGossip.FABRIC, null, null, List.of());
         IntSupplier afterReconnect =
                 () -> {
                     connector.on(
@@ -166,7 +168,7 @@ class FloodTest {
             var effects =
                     new ArrayList<>(
                             connector.receive(
-                                    TestGossip.peer(1), new Digests(null, null, List.of())));
+                                    TestGossip.peer(1), new ScopeDigests(null, null, List.of())));
             IntStream.range(0, ticks + 2).forEach(_ -> effects.addAll(connector.tick()));
             assertThat(pushes(effects)).isEqualTo(stored);
         }
@@ -179,7 +181,7 @@ class FloodTest {
     private static TestGossip connectorWith(int records) {
         var connector = new TestGossip(ScopeSubscriptions.ALL, GossipSettings.DEFAULT, 1);
         connector.on(
-                new Gossip.Published(
+                new Gossip.RecordsPublished(
                         IntStream.range(0, records)
                                 .mapToObj(i ->
                                         TestGossip.record(1, "s" + i, 2, RecordType.ENDPOINT, 900))
@@ -278,7 +280,9 @@ class FloodTest {
                                 .sum())
                 .isBetween(16, FloodLimits.PEAK_SEND.burst() / 2);
         var own = TestGossip.record(0, 1);
-        assertThat(TestGossip.receiversOf(own, connector.on(new Gossip.Published(List.of(own)))))
+        assertThat(
+                        TestGossip.receiversOf(
+                                own, connector.on(new Gossip.RecordsPublished(List.of(own)))))
                 .contains(TestGossip.peer(2));
     }
 
@@ -286,7 +290,7 @@ class FloodTest {
     void limitsSignatureChecksForGarbageRecords() {
         var connector = connectorWith(1);
         var garbage = TestGossip.record(2, 1);
-        connector.on(new Gossip.GarbageFound(List.of(), garbage::equals));
+        connector.on(new Gossip.GarbageRecordsFound(List.of(), garbage::equals));
         Supplier<List<RejectionReason>> flood =
                 () ->
                         TestGossip.rejections(
@@ -355,7 +359,7 @@ class FloodTest {
                 IntStream.range(0, 60)
                         .mapToObj(i -> TestGossip.record(1, "s" + i, 1, RecordType.ENDPOINT, 900))
                         .toList();
-        node.on(new Gossip.Published(large));
+        node.on(new Gossip.RecordsPublished(large));
         int seconds = 300;
 
         long sent = 0;
@@ -365,7 +369,8 @@ class FloodTest {
                                     node.tick(),
                                     node.receive(
                                             TestGossip.peer(1),
-                                            new Listing(TestGossip.FABRIC, null, null, List.of())))
+                                            new VersionListing(
+                                                    TestGossip.FABRIC, null, null, List.of())))
                             .flatMap(List::stream)
                             .filter(Gossip.Send.class::isInstance)
                             .count();
@@ -387,7 +392,7 @@ class FloodTest {
         for (int i = 0; i < MESSAGES; i++) {
             var message = flood.message().apply(tick * MESSAGES + i);
             var effects = cloudNode.receive(TestGossip.peer(1), message);
-            boolean deferred = message instanceof Buckets && effects.isEmpty();
+            boolean deferred = message instanceof BucketDigests && effects.isEmpty();
             processed +=
                     deferred || TestGossip.rejections(effects).contains(RejectionReason.RATE)
                             ? 0

@@ -15,7 +15,7 @@ import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.testing.TestKeys;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -84,12 +84,12 @@ final class GossipNetwork {
         }
 
         void publish(SignedRecord record) {
-            on(new Gossip.Published(List.of(record)));
+            on(new Gossip.RecordsPublished(List.of(record)));
         }
 
         void subscribe(ScopeSubscriptions updated) {
             subscriptions = updated;
-            on(new Gossip.Subscribed(updated));
+            on(new Gossip.SubscriptionsChanged(updated));
         }
 
         /** Notifies the gossip protocol of the node's current neighbours. */
@@ -112,8 +112,8 @@ final class GossipNetwork {
             for (var effect : gossip.on(input, now, random)) {
                 switch (effect) {
                     case Gossip.Send(var to, var message) -> send(this, to, message);
-                    case Gossip.Stored(var records) -> store(records);
-                    case Gossip.Dropped(var records) -> dropped.addAll(records);
+                    case Gossip.RecordsStored(var records) -> store(records);
+                    case Gossip.RecordsDropped(var records) -> dropped.addAll(records);
                     case Gossip.CorruptionDetected _ -> {}
                     case Gossip.Rejected rejection -> rejected.add(rejection);
                     case Gossip.OwnVersionConflict self -> ahead.add(self);
@@ -231,8 +231,8 @@ final class GossipNetwork {
     private void deliver(Node from, Node to, Bytes bytes) {
         if (to.reachable.contains(from.id)) {
             try {
-                to.on(new Gossip.Received(from.id, GossipCodec.decode(bytes)));
-            } catch (MalformedRecord impossible) {
+                to.on(new Gossip.MessageReceived(from.id, GossipCodec.decode(bytes)));
+            } catch (MalformedRecordException impossible) {
                 throw new AssertionError(impossible);
             }
         }
@@ -253,7 +253,7 @@ final class GossipNetwork {
     private static Scope scope(Bytes record) {
         try {
             return SignedRecord.parse(record).scope();
-        } catch (MalformedRecord impossible) {
+        } catch (MalformedRecordException impossible) {
             throw new AssertionError(impossible);
         }
     }

@@ -31,7 +31,8 @@ class GossipTargetSelectorTest {
         var record = TestGossip.record(0, 1);
 
         var receivers =
-                TestGossip.receiversOf(record, edge.on(new Gossip.Published(List.of(record))));
+                TestGossip.receiversOf(
+                        record, edge.on(new Gossip.RecordsPublished(List.of(record))));
 
         assertThat(receivers).hasSize(4).doesNotHaveDuplicates();
         assertThat(countCloudNodes(receivers)).isEqualTo(1);
@@ -41,7 +42,7 @@ class GossipTargetSelectorTest {
     @Property(tries = 20)
     void writerAndCloudNodePushToAllOfFewSubscribers(@ForAll long seed) {
         var record = TestGossip.record(0, 1);
-        var publish = new Gossip.Published(List.of(record));
+        var publish = new Gossip.RecordsPublished(List.of(record));
         int subscribers = 5 * 40 + 3;
         var edge = withNeighbours(FABRIC_ONLY, seed, 40);
         assertThat(TestGossip.receiversOf(record, edge.on(publish)))
@@ -61,7 +62,7 @@ class GossipTargetSelectorTest {
     @Property(tries = 50)
     void pushesRevocationToTwiceAsManyNeighbours(@ForAll long seed) {
         var revocation = TestGossip.record(0, "x", 1, RecordType.REVOCATION, 50);
-        var publish = new Gossip.Published(List.of(revocation));
+        var publish = new Gossip.RecordsPublished(List.of(revocation));
 
         assertThat(
                         TestGossip.receiversOf(
@@ -79,7 +80,8 @@ class GossipTargetSelectorTest {
         var record = TestGossip.record(0, 1);
 
         var receivers =
-                TestGossip.receiversOf(record, cloudNode.on(new Gossip.Published(List.of(record))));
+                TestGossip.receiversOf(
+                        record, cloudNode.on(new Gossip.RecordsPublished(List.of(record))));
 
         assertThat(countCloudNodes(receivers)).isEqualTo(3);
         assertThat(receivers).hasSize(2 * SITES + 3).doesNotHaveDuplicates();
@@ -142,7 +144,7 @@ class GossipTargetSelectorTest {
     private static void confirmInSync(TestGossip node, int peer) {
         for (var effect : node.tick()) {
             if (effect instanceof Gossip.Send(_, GossipMessage.Summary summary)) {
-                var agreed = new GossipMessage.Agreed(summary.digest());
+                var agreed = new GossipMessage.SummaryMatched(summary.digest());
                 node.receive(TestGossip.peer(peer), agreed);
             }
         }

@@ -38,7 +38,8 @@ class GossipTest {
 
     private static final Subject PEER = new Subject("beijing", "peer");
     private static final GossipMessage ANNOUNCE_ALL =
-            new GossipMessage.Interests(true, ReplicatedScopes.ALL, null, null, Bytes.EMPTY);
+            new GossipMessage.ReplicatedScopeList(
+                    true, ReplicatedScopes.ALL, null, null, Bytes.EMPTY);
 
     private final GossipNetwork network = new GossipNetwork(1, new RecordVerifier());
 
@@ -78,7 +79,7 @@ class GossipTest {
                 .hasSizeBetween(40, 82)
                 .allMatch(message ->
                         message instanceof GossipMessage.Summary
-                                || message instanceof GossipMessage.Agreed);
+                                || message instanceof GossipMessage.SummaryMatched);
         assertThat(a.gossip.isInSync() && b.gossip.isInSync()).isTrue();
     }
 
@@ -92,7 +93,7 @@ class GossipTest {
         assertThat(network.sent).noneMatch(GossipMessage.Push.class::isInstance);
 
         var pushed = new GossipMessage.Push(List.of(record(a, SITE, 1).bytes()));
-        b.on(new Gossip.Received(a.id, pushed));
+        b.on(new Gossip.MessageReceived(a.id, pushed));
 
         assertThat(b.gossip.records().size()).isZero();
         assertThat(network.rejected.getLast().reason()).isEqualTo(RejectionReason.NOT_SUBSCRIBED);
@@ -172,7 +173,7 @@ class GossipTest {
         var noise = Bytes.ofHex("ffff");
 
         b.on(
-                new Gossip.Received(
+                new Gossip.MessageReceived(
                         a.id, new GossipMessage.Push(List.of(noise, forged, good.bytes()))));
 
         assertThat(network.rejected)
@@ -200,12 +201,12 @@ class GossipTest {
         for (int i = 1; i <= 200; i++) {
             var body = record(a, FABRIC, i).body();
             var forged = RecordCodec.record(body, Bytes.of(new byte[64]));
-            b.on(new Gossip.Received(a.id, new GossipMessage.Push(List.of(forged))));
+            b.on(new Gossip.MessageReceived(a.id, new GossipMessage.Push(List.of(forged))));
         }
         assertThat(checked).hasSizeLessThan(20);
 
         var good = record(c, FABRIC, 1);
-        b.on(new Gossip.Received(c.id, new GossipMessage.Push(List.of(good.bytes()))));
+        b.on(new Gossip.MessageReceived(c.id, new GossipMessage.Push(List.of(good.bytes()))));
         assertThat(b.gossip.records().records()).containsExactly(good);
     }
 
@@ -216,8 +217,8 @@ class GossipTest {
         var outsider = new Subject("beijing", "outsider");
 
         a.on(
-                new Gossip.Received(
-                        outsider, new GossipMessage.Listing(FABRIC, null, null, List.of())));
+                new Gossip.MessageReceived(
+                        outsider, new GossipMessage.VersionListing(FABRIC, null, null, List.of())));
 
         assertThat(network.sent).isEmpty();
         assertThat(network.rejected.getLast().reason()).isEqualTo(RejectionReason.NOT_A_NEIGHBOUR);
@@ -238,10 +239,10 @@ class GossipTest {
                         new RecordVersion(0, 99),
                         new Payload.Revocation(TestKeys.signer(3).key(), "lost"));
         records.add(revocation);
-        on(gossip, new Gossip.Received(PEER, ANNOUNCE_ALL), 0);
+        on(gossip, new Gossip.MessageReceived(PEER, ANNOUNCE_ALL), 0);
 
-        var first = pushed(on(gossip, new Gossip.Published(records), 0));
-        var idle = pushed(on(gossip, new Gossip.Published(List.of()), 1));
+        var first = pushed(on(gossip, new Gossip.RecordsPublished(records), 0));
+        var idle = pushed(on(gossip, new Gossip.RecordsPublished(List.of()), 1));
         var second = pushed(on(gossip, new Gossip.Tick(), 1_000));
 
         assertThat(first.getFirst()).isEqualTo(revocation.bytes());
@@ -254,16 +255,19 @@ class GossipTest {
     void limitsResponsesToFloodingNeighbour() {
         var gossip = newGossip(settings(8, 1 << 20));
         var signer = TestKeys.signer(0);
-        on(gossip, new Gossip.Received(PEER, ANNOUNCE_ALL), 0);
+        on(gossip, new Gossip.MessageReceived(PEER, ANNOUNCE_ALL), 0);
         for (int i = 1; i <= 40; i++) {
-            on(gossip, new Gossip.Published(List.of(endpoint(signer, FABRIC, "n" + i, i, 500))), 0);
+            on(
+                    gossip,
+                    new Gossip.RecordsPublished(List.of(endpoint(signer, FABRIC, "n" + i, i, 500))),
+                    0);
         }
         var wrong = new GossipMessage.ScopeDigest(FABRIC, Bytes.of(new byte[16]));
-        var request = new GossipMessage.Digests(null, null, List.of(wrong));
+        var request = new GossipMessage.ScopeDigests(null, null, List.of(wrong));
         long answered = 0;
         for (int i = 0; i < 1_000; i++) {
             answered +=
-                    on(gossip, new Gossip.Received(PEER, request), 1).stream()
+                    on(gossip, new Gossip.MessageReceived(PEER, request), 1).stream()
                             .filter(Gossip.Send.class::isInstance)
                             .count();
         }
@@ -271,8 +275,8 @@ class GossipTest {
 
         var many = Bytes.ofLongs(LongStream.range(0, 17).toArray());
         var whole = Bytes.ofLongs(1);
-        var announcing = new GossipMessage.Interests(false, whole, null, null, many);
-        assertThat(on(gossip, new Gossip.Received(PEER, announcing), 60_000))
+        var announcing = new GossipMessage.ReplicatedScopeList(false, whole, null, null, many);
+        assertThat(on(gossip, new Gossip.MessageReceived(PEER, announcing), 60_000))
                 .anyMatch(effect ->
                         effect instanceof Gossip.Rejected rejected
                                 && rejected.reason() == RejectionReason.FULL);
@@ -316,7 +320,7 @@ class GossipTest {
                         FABRIC,
                         new RecordVersion(0, 5),
                         Bytes.of(new byte[16_000]));
-        a.on(new Gossip.Published(List.of(record(a, FABRIC, 1), large, record(a, SITE, 2))));
+        a.on(new Gossip.RecordsPublished(List.of(record(a, FABRIC, 1), large, record(a, SITE, 2))));
         network.run(UNTIL_QUIET);
 
         assertThat(b.gossip.records().size()).isEqualTo(3);
@@ -338,7 +342,7 @@ class GossipTest {
     private static Gossip newGossip(GossipSettings settings) {
         Set<RecordPublicKey> own = Set.of(TestKeys.signer(0).key());
         var gossip = new Gossip(own, new RecordSet(), new RecordVerifier(), settings);
-        on(gossip, new Gossip.Subscribed(ScopeSubscriptions.ALL), 0);
+        on(gossip, new Gossip.SubscriptionsChanged(ScopeSubscriptions.ALL), 0);
         var near = new Gossip.NeighbourInfo("plant-b", GossipRateLimitTier.EDGE);
         on(
                 gossip,
@@ -354,7 +358,10 @@ class GossipTest {
     }
 
     private static void push(Gossip gossip, SignedRecord record) {
-        on(gossip, new Gossip.Received(PEER, new GossipMessage.Push(List.of(record.bytes()))), 0);
+        on(
+                gossip,
+                new Gossip.MessageReceived(PEER, new GossipMessage.Push(List.of(record.bytes()))),
+                0);
     }
 
     private static List<Bytes> pushed(List<Gossip.Effect> effects) {

@@ -58,7 +58,7 @@ class IdlePollingTest {
             for (var effect : node.tick()) {
                 if (effect instanceof Gossip.Send(var to, GossipMessage.Summary summary)) {
                     polled.add(to);
-                    node.receive(to, new GossipMessage.Agreed(summary.digest()));
+                    node.receive(to, new GossipMessage.SummaryMatched(summary.digest()));
                 }
             }
         }

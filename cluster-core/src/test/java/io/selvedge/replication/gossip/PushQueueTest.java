@@ -26,13 +26,13 @@ class PushQueueTest {
                                 PushQueue.urgency(shard, RecordType.SERVICE_SPEC)))
                 .isTrue();
         assertThat(queue.poll(PushQueue.LEAST_URGENT))
-                .isEqualTo(new PushQueue.QueuedSlot(shard, Bytes.ofLongs(8)));
+                .isEqualTo(new PushQueue.QueuedRecord(shard, Bytes.ofLongs(8)));
     }
 
     @Test
     void backlogOfOneClusterNeitherDelaysNorDisplacesTheExportsOfAnother() {
         var queue = new PushQueue(64);
-        var other = new PushQueue.QueuedSlot(new Scope.OfExports("shanghai"), Bytes.ofLongs(64));
+        var other = new PushQueue.QueuedRecord(new Scope.OfExports("shanghai"), Bytes.ofLongs(64));
         for (int i = 0; i < 64; i++) {
             queue.offer(new Scope.OfExports("suzhou"), Bytes.ofLongs(i), PushQueue.EXPORTS);
         }

@@ -143,7 +143,7 @@ class RecordCorruptionTest {
     }
 
     private void publish(SignedRecord record) {
-        perform(node.on(new ReplicaInput.Published(List.of(record)), NOW, random));
+        perform(node.on(new ReplicaInput.RecordsPublished(List.of(record)), NOW, random));
     }
 
     private void perform(List<ReplicaEffect> effects) {

@@ -75,7 +75,7 @@ class RepairTest {
 
         assertThat(network.converged()).isTrue();
         assertThat(empty.gossip.records().size()).isEqualTo(50);
-        assertThat(network.sent).noneMatch(GossipMessage.Listing.class::isInstance);
+        assertThat(network.sent).noneMatch(GossipMessage.VersionListing.class::isInstance);
         long pushed =
                 network.sent.stream()
                         .mapToLong(sent ->
@@ -152,13 +152,13 @@ class RepairTest {
             all.add(record(i, scope.apply(i), 1));
         }
         for (var node : nodes) {
-            node.on(new Gossip.Published(all));
+            node.on(new Gossip.RecordsPublished(all));
         }
     }
 
     private static boolean isNotIdle(GossipMessage message) {
         return !(message instanceof GossipMessage.Summary
-                || message instanceof GossipMessage.Agreed);
+                || message instanceof GossipMessage.SummaryMatched);
     }
 
     private long bytes() {
@@ -167,14 +167,14 @@ class RepairTest {
                 .sum();
     }
 
-    private List<GossipMessage.Interests> interests() {
+    private List<GossipMessage.ReplicatedScopeList> interests() {
         return network.sent.stream()
-                .filter(GossipMessage.Interests.class::isInstance)
-                .map(GossipMessage.Interests.class::cast)
+                .filter(GossipMessage.ReplicatedScopeList.class::isInstance)
+                .map(GossipMessage.ReplicatedScopeList.class::cast)
                 .toList();
     }
 
-    private static int count(GossipMessage.Interests message) {
+    private static int count(GossipMessage.ReplicatedScopeList message) {
         return message.hashes().size() / GossipMessage.SHORT_SIZE;
     }
 

@@ -16,7 +16,7 @@ import io.selvedge.replication.index.ScopeHashes;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.wire.GossipMessage;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.RecordCodec;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -47,7 +47,7 @@ final class TestGossip {
                 subscriptions.equals(ScopeSubscriptions.ALL)
                         ? GossipRateLimitTier.AUTHORITY
                         : GossipRateLimitTier.EDGE;
-        on(new Gossip.Subscribed(subscriptions));
+        on(new Gossip.SubscriptionsChanged(subscriptions));
         on(new Gossip.QuotasChanged(_ -> RecordQuota.AUTHORITY));
     }
 
@@ -88,7 +88,7 @@ final class TestGossip {
     }
 
     List<Gossip.Effect> receive(Subject from, GossipMessage message) {
-        return on(new Gossip.Received(from, message));
+        return on(new Gossip.MessageReceived(from, message));
     }
 
     List<Gossip.Effect> push(Subject from, SignedRecord... records) {
@@ -113,14 +113,15 @@ final class TestGossip {
         receive(
                 peer(number),
                 info.isConnectorOrAuthority()
-                        ? new GossipMessage.Interests(
+                        ? new GossipMessage.ReplicatedScopeList(
                                 true, ReplicatedScopes.ALL, null, null, Bytes.EMPTY)
                         : interests(FABRIC));
     }
 
     static GossipMessage interests(Scope... scopes) {
         var hashes = ScopeHashes.of(Set.of(scopes));
-        return new GossipMessage.Interests(false, hashes.digest(), null, null, hashes.packed());
+        return new GossipMessage.ReplicatedScopeList(
+                false, hashes.digest(), null, null, hashes.packed());
     }
 
     static Collection<Subject> receiversOf(SignedRecord record, List<Gossip.Effect> effects) {
@@ -154,7 +155,7 @@ final class TestGossip {
     static SignedRecord parse(Bytes bytes) {
         try {
             return SignedRecord.parse(bytes);
-        } catch (MalformedRecord impossible) {
+        } catch (MalformedRecordException impossible) {
             throw new AssertionError(impossible);
         }
     }

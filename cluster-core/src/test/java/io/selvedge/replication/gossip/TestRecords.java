@@ -84,7 +84,7 @@ public final class TestRecords {
     }
 
     private static AuthorityConstraints plant(String site, String pods, String fabric) {
-        return new AuthorityConstraints.OfSites(
+        return new AuthorityConstraints.LimitedToSites(
                 new TreeSet<>(List.of(site)),
                 new TreeSet<>(List.of(Cidr.parse(pods))),
                 Cidr.parse(fabric));

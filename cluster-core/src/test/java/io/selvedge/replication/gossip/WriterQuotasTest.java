@@ -115,7 +115,7 @@ class WriterQuotasTest {
         for (int i = 1; i <= 100; i++) {
             many.add(TestGossip.record(77, i));
         }
-        node.on(new Gossip.Published(many));
+        node.on(new Gossip.RecordsPublished(many));
 
         assertThat(node.gossip.records().size()).isEqualTo(100);
     }
@@ -131,7 +131,8 @@ class WriterQuotasTest {
                         record.slotHash(),
                         record.version(),
                         MessageSplitter.shortHash(IndexEntry.of(record)));
-        var listing = new GossipMessage.Listing(TestGossip.FABRIC, null, null, List.of(listed));
+        var listing =
+                new GossipMessage.VersionListing(TestGossip.FABRIC, null, null, List.of(listed));
         return node.receive(TestGossip.peer(1), listing).stream()
                 .anyMatch(effect ->
                         effect instanceof Gossip.Send(_, GossipMessage.Pull(_, List<Bytes> slots))

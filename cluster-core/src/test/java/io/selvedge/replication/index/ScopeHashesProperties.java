@@ -30,7 +30,7 @@ class ScopeHashesProperties {
         var received = of(before);
 
         for (var message : MessageSplitter.interests(sent, null, null)) {
-            var piece = (GossipMessage.Interests) message;
+            var piece = (GossipMessage.ReplicatedScopeList) message;
             received = received.with(bound(piece.after()), bound(piece.upTo()), read(piece));
         }
 
@@ -48,7 +48,7 @@ class ScopeHashesProperties {
         var changed = sent.changedSince(received);
 
         for (var message : MessageSplitter.interests(sent, changed.after(), changed.upTo())) {
-            var piece = (GossipMessage.Interests) message;
+            var piece = (GossipMessage.ReplicatedScopeList) message;
             received = received.with(bound(piece.after()), bound(piece.upTo()), read(piece));
         }
 
@@ -90,7 +90,7 @@ class ScopeHashesProperties {
         return ScopeHashes.read(Bytes.ofLongs(hashes.stream().mapToLong(hash -> hash).toArray()));
     }
 
-    private static ScopeHashes read(GossipMessage.Interests piece) {
+    private static ScopeHashes read(GossipMessage.ReplicatedScopeList piece) {
         return ScopeHashes.read(piece.hashes());
     }
 

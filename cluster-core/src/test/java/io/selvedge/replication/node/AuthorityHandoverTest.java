@@ -155,7 +155,7 @@ class AuthorityHandoverTest {
     }
 
     private void publish(List<SignedRecord> records) {
-        nodes.getFirst().node.on(new ReplicaInput.Published(records), now(), random);
+        nodes.getFirst().node.on(new ReplicaInput.RecordsPublished(records), now(), random);
     }
 
     /**

@@ -112,7 +112,7 @@ final class ClusterSetNetwork {
         }
 
         void publish(SignedRecord... records) {
-            on(new ReplicaInput.Published(List.of(records)));
+            on(new ReplicaInput.RecordsPublished(List.of(records)));
         }
 
         List<ReplicaEffect> export(ServiceSpec... services) {
@@ -158,7 +158,8 @@ final class ClusterSetNetwork {
                             transmit(
                                     host(cluster, 1 - number),
                                     new ReplicaInput.Datagram(fabricAddress(number), bytes));
-                    case ReplicaEffect.SendRemote(var to, var bytes) -> sendRemote(to, bytes);
+                    case ReplicaEffect.SendToRemoteCluster(var to, var bytes) ->
+                            sendRemote(to, bytes);
                     default -> {}
                 }
             }
@@ -169,7 +170,7 @@ final class ClusterSetNetwork {
                 if (controlAddress != null
                         && to.equals(other.controlAddress)
                         && hasTunnel(this, other)) {
-                    transmit(other, new ReplicaInput.RemoteDatagram(controlAddress, bytes));
+                    transmit(other, new ReplicaInput.RemoteClusterDatagram(controlAddress, bytes));
                 }
             }
         }
@@ -251,7 +252,7 @@ final class ClusterSetNetwork {
     List<ReplicaEffect> inject(TestCluster from, TestCluster to, GossipMessage message) {
         return connector(to)
                 .on(
-                        new ReplicaInput.RemoteDatagram(
+                        new ReplicaInput.RemoteClusterDatagram(
                                 controlAddress(from),
                                 SignedDatagram.sign(from.signer(0), message)));
     }

@@ -11,7 +11,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.RemoteEdgeTunnels;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.trust.RemoteEdges;
+import io.selvedge.replication.trust.RemoteEdgeRecordReader;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
@@ -55,7 +55,7 @@ class ExportedEdgeReplicationTest {
     private @Nullable ExportedEdge seen() {
         var view = network.edge(HOST).replica.view();
         var cluster = Objects.requireNonNull(view.clusterSet().clusters().get(SHANGHAI.name()));
-        var copies = RemoteEdges.read(view, cluster, "").get("edge1");
+        var copies = RemoteEdgeRecordReader.read(view, cluster, "").get("edge1");
         return copies == null ? null : copies.chosen().payload();
     }
 }

@@ -96,7 +96,7 @@ class GarbageRecordFinderTest {
         assertThat(receive(grant)).noneMatch(ReplicaEffect.Store.class::isInstance);
         assertThat(connector.rejections()).containsEntry(RejectionReason.DELETED, 2L);
 
-        var again = connector.on(new ReplicaInput.Published(List.of(grant)), NOW, random);
+        var again = connector.on(new ReplicaInput.RecordsPublished(List.of(grant)), NOW, random);
         assertThat(again).isEmpty();
     }
 
@@ -182,7 +182,7 @@ class GarbageRecordFinderTest {
         var removedNode = node(2);
         removedNode.start(baseRecords, NOW, random);
         for (var record : List.of(grant, rosterWithGrant, emptyRoster)) {
-            removedNode.on(new ReplicaInput.Published(List.of(record)), NOW, random);
+            removedNode.on(new ReplicaInput.RecordsPublished(List.of(record)), NOW, random);
         }
         var underlay = new ReplicaInput.UnderlayChanged(List.of(IpAddress.parse("10.99.2.2")));
         assertThat(removedNode.on(underlay, NOW, random)).isEmpty();
@@ -235,7 +235,7 @@ class GarbageRecordFinderTest {
 
     private static Payload.TrustBundle trust() {
         var plant =
-                new AuthorityConstraints.OfSites(
+                new AuthorityConstraints.LimitedToSites(
                         new TreeSet<>(List.of("plant")),
                         new TreeSet<>(List.of(Cidr.parse("10.244.0.0/20"))),
                         Cidr.parse("100.71.0.0/28"));

@@ -9,12 +9,12 @@ import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ExportedEdge;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
@@ -132,7 +132,7 @@ class HostileMemberTest {
                 SUZHOU.admit(SUZHOU.admission("all"), 2),
                 SUZHOU.authority()
                         .sign(
-                                ClusterAdmission.subject("beijing", "suzhou"),
+                                ClusterSetAdmission.subject("beijing", "suzhou"),
                                 new Scope.ClusterSet(),
                                 LATEST,
                                 SUZHOU.admission()));
@@ -280,7 +280,7 @@ class HostileMemberTest {
                 SUZHOU.authority()
                         .sign(
                                 revocation.header().subject(),
-                                new Scope.OfCluster("suzhou"),
+                                new Scope.OfMemberCluster("suzhou"),
                                 LATEST,
                                 payload),
                 SUZHOU.signer(0)
@@ -324,10 +324,10 @@ class HostileMemberTest {
         var old = SUZHOU.profile();
         var connector = old.connectors().getFirst();
         var named =
-                new ClusterProfile.Connector(
+                new MemberClusterProfile.Connector(
                         "cloud2", victim.key(), connector.ikeKey(), 11, List.of(), 0);
         var profile =
-                new ClusterProfile(
+                new MemberClusterProfile(
                         "", "", old.trust(), List.of(connector, named), old.members(), false);
         network.connector(SUZHOU).publish(SUZHOU.sign(SUZHOU.authority(), profile, 2));
         network.run(4);
@@ -348,12 +348,13 @@ class HostileMemberTest {
 
     @Test
     void cannotSendAsAnotherCluster() {
-        var datagram = SignedDatagram.sign(SUZHOU.signer(0), new GossipMessage.Detour());
+        var datagram =
+                SignedDatagram.sign(SUZHOU.signer(0), new GossipMessage.RelayFallbackNotice());
 
         var effects =
                 network.connector(HOST)
                         .on(
-                                new ReplicaInput.RemoteDatagram(
+                                new ReplicaInput.RemoteClusterDatagram(
                                         ClusterSetNetwork.controlAddress(SHANGHAI), datagram));
 
         assertThat(effects)
@@ -371,7 +372,7 @@ class HostileMemberTest {
         for (var scope :
                 List.of(
                         new Scope.Fabric(),
-                        new Scope.OfCluster("shanghai"),
+                        new Scope.OfMemberCluster("shanghai"),
                         new Scope.OfExports("beijing"))) {
             var slots =
                     network.connector(HOST).replica.records().records(scope).stream()
@@ -403,7 +404,7 @@ class HostileMemberTest {
 
         for (int i = 0; i < 5_000; i++) {
             target.on(
-                    new ReplicaInput.RemoteDatagram(
+                    new ReplicaInput.RemoteClusterDatagram(
                             ClusterSetNetwork.controlAddress(SUZHOU), datagram));
         }
         assertThat(target.signatureChecks)
@@ -441,12 +442,12 @@ class HostileMemberTest {
                         SUZHOU.pods(1));
         var connector = own.connectors().getFirst();
         var impostor =
-                new ClusterProfile.Connector(
+                new MemberClusterProfile.Connector(
                         "cloud2", SHANGHAI.signer(1).key(), connector.ikeKey(), 11, List.of(), 0);
         var profile =
                 SUZHOU.sign(
                         SUZHOU.authority(),
-                        new ClusterProfile(
+                        new MemberClusterProfile(
                                 "",
                                 "",
                                 own.trust(),
@@ -474,7 +475,7 @@ class HostileMemberTest {
                         export(edge, SHANGHAI, service(SHANGHAI, "bank")),
                         SHANGHAI.sign(edge, SHANGHAI.profile(), 2),
                         edge.sign(
-                                ClusterAdmission.subject("beijing", "shanghai"),
+                                ClusterSetAdmission.subject("beijing", "shanghai"),
                                 new Scope.ClusterSet(),
                                 LATEST,
                                 SHANGHAI.admission()));

@@ -18,8 +18,8 @@ import io.selvedge.model.NetworkPolicy.Peer;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PodIdentity;
-import io.selvedge.model.PolicyBucket;
-import io.selvedge.model.PolicyIndex;
+import io.selvedge.model.PolicySnapshotBucket;
+import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
@@ -30,7 +30,7 @@ import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.policy.BucketedMap;
-import io.selvedge.replication.policy.PolicyPacker;
+import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
@@ -72,7 +72,7 @@ class PolicyReplicationTest {
     PolicyReplicationTest() {
         var all = new AuthorityConstraints.Unconstrained();
         var site =
-                new AuthorityConstraints.OfSites(
+                new AuthorityConstraints.LimitedToSites(
                         new TreeSet<>(Set.of("plant")),
                         new TreeSet<>(Set.of(Cidr.parse("10.244.0.0/16"))),
                         Cidr.parse("100.71.0.0/16"));
@@ -392,7 +392,9 @@ class PolicyReplicationTest {
     }
 
     private static SignedRecord bucketOf(String policy, List<SignedRecord> snapshot) {
-        var bucket = new PolicyBucket(PolicyBucket.bucketOf("shop/" + policy), 0, Bytes.EMPTY);
+        var bucket =
+                new PolicySnapshotBucket(
+                        PolicySnapshotBucket.bucketOf("shop/" + policy), 0, Bytes.EMPTY);
         return snapshot.stream()
                 .filter(each -> each.header().subject().equals(bucket.subject("beijing")))
                 .findFirst()
@@ -437,19 +439,23 @@ class PolicyReplicationTest {
 
     /** Returns the buckets of a snapshot, followed by its index. */
     private List<SignedRecord> snapshot(Signer writer, List<NetworkPolicy> all) {
-        var packed = new PolicyPacker().pack(intent(all, List.of()), Set.of());
+        var packed = new PolicyRecordPacker().pack(intent(all, List.of()), Set.of());
         var records = new ArrayList<SignedRecord>();
         for (var bucket : packed.buckets().values()) {
             records.add(sign(writer, bucket.scope(), bucket.subject("beijing"), bucket));
         }
         records.add(
-                sign(writer, PolicyIndex.SCOPE, PolicyIndex.subject("beijing"), packed.index()));
+                sign(
+                        writer,
+                        PolicySnapshotIndex.SCOPE,
+                        PolicySnapshotIndex.subject("beijing"),
+                        packed.index()));
         return records;
     }
 
     private List<SignedRecord> nodePods(Signer writer, int count) {
         var pods = byId(IntStream.range(0, count).mapToObj(i -> pod(i, "web")).toList());
-        return PolicyPacker.nodePods(pods, _ -> {}).stream()
+        return PolicyRecordPacker.nodePods(pods, _ -> {}).stream()
                 .map(part -> sign(writer, new Scope.OfNode(PEER), part.subject(PEER), part))
                 .toList();
     }
@@ -487,7 +493,7 @@ class PolicyReplicationTest {
     }
 
     private void store(List<SignedRecord> records) {
-        on(new ReplicaInput.Published(records));
+        on(new ReplicaInput.RecordsPublished(records));
     }
 
     private void on(ReplicaInput input) {

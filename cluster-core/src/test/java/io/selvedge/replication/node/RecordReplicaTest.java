@@ -21,7 +21,7 @@ import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.index.ScopeHashes;
-import io.selvedge.replication.node.ReplicaEffect.Announce;
+import io.selvedge.replication.node.ReplicaEffect.AnnounceOnLan;
 import io.selvedge.replication.node.ReplicaEffect.DuplicateIdentity;
 import io.selvedge.replication.node.ReplicaEffect.Rejected;
 import io.selvedge.replication.node.ReplicaEffect.ReserveVersions;
@@ -37,7 +37,7 @@ import io.selvedge.testing.TestKeys;
 import io.selvedge.testing.TestPayloads;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -100,7 +100,8 @@ class RecordReplicaTest {
                 random);
         receive(
                 0,
-                new GossipMessage.Interests(true, ReplicatedScopes.ALL, null, null, Bytes.EMPTY));
+                new GossipMessage.ReplicatedScopeList(
+                        true, ReplicatedScopes.ALL, null, null, Bytes.EMPTY));
         var effects = node.on(new ReplicaInput.UnderlayChanged(List.of(UNDERLAY)), NOW, random);
 
         var kinds = effects.stream().<Class<?>>map(Object::getClass).distinct().toList();
@@ -176,22 +177,22 @@ class RecordReplicaTest {
 
     @Test
     void sendsAndReceivesRelayFallbackNotice() {
-        var notice = new GossipMessage.Detour();
-        assertThat(node.on(new ReplicaInput.DirectPathLeft(TestRecords.node(2)), NOW, random))
+        var notice = new GossipMessage.RelayFallbackNotice();
+        assertThat(node.on(new ReplicaInput.FellBackToRelay(TestRecords.node(2)), NOW, random))
                 .contains(
                         new Send(
                                 TestRecords.address(2),
                                 SignedDatagram.sign(TestKeys.signer(1), notice)));
         var theirs = SignedDatagram.sign(TestKeys.signer(2), notice);
         assertThat(node.on(new ReplicaInput.Datagram(TestRecords.address(2), theirs), NOW, random))
-                .containsExactly(new ReplicaEffect.PeerLeftDirectPath(TestRecords.node(2)));
+                .containsExactly(new ReplicaEffect.PeerFellBackToRelay(TestRecords.node(2)));
     }
 
     @Test
     void rejectsDatagramsFromRevokedNode() {
         var revocation = new Payload.Revocation(TestKeys.signer(2).key(), "lost");
         var record = publish(AUTHORITY, new Scope.Fabric(), "key:2", revocation);
-        node.on(new ReplicaInput.Published(List.of(record)), NOW, random);
+        node.on(new ReplicaInput.RecordsPublished(List.of(record)), NOW, random);
         var message = new GossipMessage.Pull(new Scope.Fabric(), List.of());
         assertThat(
                         rejections(
@@ -206,8 +207,8 @@ class RecordReplicaTest {
         other.start(enrollment, NOW, random);
         var announced =
                 other.on(new ReplicaInput.UnderlayChanged(List.of(MOVED)), NOW, random).stream()
-                        .filter(Announce.class::isInstance)
-                        .map(effect -> ((Announce) effect).announcement())
+                        .filter(AnnounceOnLan.class::isInstance)
+                        .map(effect -> ((AnnounceOnLan) effect).announcement())
                         .findFirst()
                         .orElseThrow();
 
@@ -285,7 +286,7 @@ class RecordReplicaTest {
                         OTHERS,
                         "community:others",
                         new Payload.Community("others", new TreeSet<>()));
-        connector.on(new ReplicaInput.Published(List.of(secret)), NOW, random);
+        connector.on(new ReplicaInput.RecordsPublished(List.of(secret)), NOW, random);
         connector.on(
                 new ReplicaInput.ReachablePeersChanged(new TreeSet<>(Set.of(TestRecords.node(1)))),
                 NOW,
@@ -294,14 +295,14 @@ class RecordReplicaTest {
 
         for (var request :
                 List.of(
-                        new GossipMessage.Interests(
+                        new GossipMessage.ReplicatedScopeList(
                                 true, ReplicatedScopes.ALL, null, null, Bytes.EMPTY),
-                        new GossipMessage.Interests(
+                        new GossipMessage.ReplicatedScopeList(
                                 false, hashes.digest(), null, null, hashes.packed()),
                         new GossipMessage.Pull(OTHERS, List.of(secret.slotHash())),
-                        new GossipMessage.Listing(OTHERS, null, null, List.of()),
-                        new GossipMessage.Buckets(OTHERS, 0, 0, Bytes.ofLongs(1)),
-                        new GossipMessage.Digests(null, null, List.of()))) {
+                        new GossipMessage.VersionListing(OTHERS, null, null, List.of()),
+                        new GossipMessage.BucketDigests(OTHERS, 0, 0, Bytes.ofLongs(1)),
+                        new GossipMessage.ScopeDigests(null, null, List.of()))) {
             var datagram = SignedDatagram.sign(TestKeys.signer(1), request);
             var answers =
                     connector.on(
@@ -324,7 +325,7 @@ class RecordReplicaTest {
         try {
             var message = SignedDatagram.parse(datagram).message(new RecordVerifier());
             return !(message instanceof GossipMessage.Summary);
-        } catch (MalformedRecord impossible) {
+        } catch (MalformedRecordException impossible) {
             throw new AssertionError(impossible);
         }
     }
@@ -349,7 +350,7 @@ class RecordReplicaTest {
     }
 
     @Test
-    void limitsSignatureChecksPerSender() throws MalformedRecord {
+    void limitsSignatureChecksPerSender() throws MalformedRecordException {
         int[] checked = {0};
         SignatureVerifier counting =
                 (key, bytes, signature) -> {
@@ -384,7 +385,7 @@ class RecordReplicaTest {
     }
 
     /** Returns the same datagram with a different signature. */
-    private static Bytes signedAs(int number, Bytes datagram) throws MalformedRecord {
+    private static Bytes signedAs(int number, Bytes datagram) throws MalformedRecordException {
         var parts = GossipCodec.decodeDatagram(datagram);
         var signature = ByteBuffer.allocate(64).putInt(number).array();
         return GossipCodec.encode(
@@ -399,7 +400,7 @@ class RecordReplicaTest {
 
     @Test
     void cloudNodeRateLimitsDatagramsFromEdge() {
-        IntFunction<GossipMessage> agreed = i -> new GossipMessage.Agreed(Bytes.ofLongs(i));
+        IntFunction<GossipMessage> agreed = i -> new GossipMessage.SummaryMatched(Bytes.ofLongs(i));
 
         assertThat(admittedInTenSeconds(0, 32, agreed)).isEqualTo(320);
         assertThat(admittedInTenSeconds(0, 100, agreed)).isBetween(500, 525);

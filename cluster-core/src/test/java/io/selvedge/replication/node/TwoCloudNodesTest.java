@@ -142,7 +142,10 @@ class TwoCloudNodesTest {
     }
 
     private void publish(int index, int from, int to, IntFunction<SignedRecord> records) {
-        on(index, new ReplicaInput.Published(IntStream.range(from, to).mapToObj(records).toList()));
+        on(
+                index,
+                new ReplicaInput.RecordsPublished(
+                        IntStream.range(from, to).mapToObj(records).toList()));
     }
 
     private void on(int index, ReplicaInput input) {

@@ -17,7 +17,7 @@ import io.selvedge.replication.index.RecordSet;
 import io.selvedge.testing.TestKeys;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.RecordCodec;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -38,7 +38,7 @@ class SignedRecordTest {
     private final RecordVerifier verifier = new RecordVerifier();
 
     @Test
-    void verifiesRecordWithWriterKey() throws MalformedRecord {
+    void verifiesRecordWithWriterKey() throws MalformedRecordException {
         var record = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT);
 
         assertThat(verifier.test(SignedRecord.parse(record.bytes()))).isTrue();
@@ -63,7 +63,7 @@ class SignedRecordTest {
     }
 
     @Test
-    void storesUnknownTypeWithoutDecodingIt() throws MalformedRecord {
+    void storesUnknownTypeWithoutDecodingIt() throws MalformedRecordException {
         var payload = Bytes.ofHex("0a0b0c");
         var record = SIGNER.sign(new RecordType(99), EDGE1, FABRIC, VERSION, payload);
 
@@ -91,7 +91,7 @@ class SignedRecordTest {
     }
 
     @Test
-    void datagramAuthenticatesSender() throws MalformedRecord {
+    void datagramAuthenticatesSender() throws MalformedRecordException {
         var message = new GossipMessage.Push(List.of(Bytes.ofHex("01")));
         var bytes = SignedDatagram.sign(SIGNER, message);
         var changed = bytes.toArray();
@@ -107,7 +107,7 @@ class SignedRecordTest {
     private boolean verifies(byte[] bytes) {
         try {
             return verifier.test(SignedRecord.parse(Bytes.of(bytes)));
-        } catch (MalformedRecord malformed) {
+        } catch (MalformedRecordException malformed) {
             return false;
         }
     }
@@ -115,7 +115,8 @@ class SignedRecordTest {
     /** A node signs the content of a message with its record key, even if it is a record's body. */
     @ParameterizedTest
     @EnumSource(SignedEnvelope.Kind.class)
-    void messageSignatureIsInvalidForRecord(SignedEnvelope.Kind kind) throws MalformedRecord {
+    void messageSignatureIsInvalidForRecord(SignedEnvelope.Kind kind)
+            throws MalformedRecordException {
         var body = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT).body();
         var datagram = SignedEnvelope.sign(kind, SIGNER, body);
         var signature = GossipCodec.decodeDatagram(datagram).signature();
@@ -130,7 +131,8 @@ class SignedRecordTest {
      */
     @ParameterizedTest
     @EnumSource(SignedEnvelope.Kind.class)
-    void signedBytesOfMessageAreNotRecordBody(SignedEnvelope.Kind kind) throws MalformedRecord {
+    void signedBytesOfMessageAreNotRecordBody(SignedEnvelope.Kind kind)
+            throws MalformedRecordException {
         var body = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT).body();
         var forged = new ArrayList<Bytes>();
         SignedEnvelope.parse(kind, SignedEnvelope.sign(kind, SIGNER, body))
@@ -138,12 +140,13 @@ class SignedRecordTest {
 
         assertThat(forged).hasSize(1);
         assertThatThrownBy(() -> SignedRecord.parse(forged.getFirst()))
-                .isInstanceOf(MalformedRecord.class);
+                .isInstanceOf(MalformedRecordException.class);
     }
 
     @ParameterizedTest
     @EnumSource(SignedEnvelope.Kind.class)
-    void messageRejectsSignaturesForOtherPurposes(SignedEnvelope.Kind kind) throws MalformedRecord {
+    void messageRejectsSignaturesForOtherPurposes(SignedEnvelope.Kind kind)
+            throws MalformedRecordException {
         var record = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT);
         var datagrams = new ArrayList<Bytes>();
         datagrams.add(

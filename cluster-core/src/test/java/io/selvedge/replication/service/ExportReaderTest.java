@@ -64,7 +64,7 @@ class ExportReaderTest {
                 pod(SHANGHAI, EDGE)
                         .withAttributes(
                                 new ServiceSpec.PodAttributes(
-                                        ServiceSpec.Condition.READY,
+                                        ServiceSpec.EndpointCondition.READY,
                                         "",
                                         "a.suzhou",
                                         List.of(),
@@ -188,7 +188,7 @@ class ExportReaderTest {
     }
 
     private void assertRejected(SignedRecord record, String reason) {
-        assertThat(ExportLimits.violation(record.decode().orElseThrow(), set.view.clusterSet()))
+        assertThat(ExportLimitCheck.violation(record.decode().orElseThrow(), set.view.clusterSet()))
                 .contains(reason);
         stored.merge(record);
         reader.markChanged(record);

@@ -10,11 +10,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterMembership;
-import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
@@ -61,11 +61,12 @@ class ClusterSetViewTest {
         return view.clusterSet();
     }
 
-    private TrustedCluster cluster(String name) {
+    private TrustedMemberCluster cluster(String name) {
         return Objects.requireNonNull(view().clusters().get(name));
     }
 
-    private static ClusterAdmission changed(ClusterAdmission old, Cidr pods, boolean removed) {
+    private static ClusterSetAdmission changed(
+            ClusterSetAdmission old, Cidr pods, boolean removed) {
         return TestPayloads.admission(
                 old.name(),
                 old.root(),
@@ -80,7 +81,7 @@ class ClusterSetViewTest {
     @Test
     void trustsTheClustersThatTheHostAdmits() {
         assertThat(view().partners())
-                .map(TrustedCluster::name)
+                .map(TrustedMemberCluster::name)
                 .containsExactly("beijing", "suzhou");
         assertThat(view().remoteCidrs()).containsExactly(BEIJING.podCidr(), SUZHOU.podCidr());
         assertThat(cluster("suzhou").podCidrs("all")).containsExactly(Cidr.parse("10.102.0.0/23"));
@@ -153,7 +154,7 @@ class ClusterSetViewTest {
         store(
                 SUZHOU.authority()
                         .sign(
-                                ClusterAdmission.subject("beijing", "beijing"),
+                                ClusterSetAdmission.subject("beijing", "beijing"),
                                 new Scope.ClusterSet(),
                                 new RecordVersion(9, 9),
                                 changed(BEIJING.admission(), BEIJING.podCidr(), true)));
@@ -352,7 +353,7 @@ class ClusterSetViewTest {
         storeLocal(
                 "membership",
                 version,
-                new ClusterMembership(
+                new ClusterSetMembership(
                         "beijing",
                         BEIJING.root().key(),
                         true,
@@ -419,7 +420,7 @@ class ClusterSetViewTest {
         store(
                 SUZHOU.sign(
                         SUZHOU.authority(),
-                        new ClusterProfile(
+                        new MemberClusterProfile(
                                 "a\nb",
                                 "china",
                                 old.trust(),
@@ -429,7 +430,7 @@ class ClusterSetViewTest {
                         2));
 
         assertThat(cluster("suzhou").profile())
-                .extracting(ClusterProfile::zone, ClusterProfile::region)
+                .extracting(MemberClusterProfile::zone, MemberClusterProfile::region)
                 .containsExactly("", "china");
     }
 

@@ -31,7 +31,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.trust.View.Trusted;
+import io.selvedge.replication.trust.View.TrustedPayload;
 import io.selvedge.testing.TestPayloads;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -417,7 +417,9 @@ class ViewTest {
 
         assertThat(view.endpoint(node(2)))
                 .as("fabric addresses are removed")
-                .isEqualTo(new Trusted<>(endpoint("10.99.2.2"), "Endpoint " + node(2) + "@1.1"));
+                .isEqualTo(
+                        new TrustedPayload<>(
+                                endpoint("10.99.2.2"), "Endpoint " + node(2) + "@1.1"));
         assertThat(view.endpoint(node(3))).as("written by another node").isNull();
         assertThat(view.observation(node(2))).isNotNull();
         assertThat(view.observation(node(3))).as("not written by a connector").isNull();

@@ -40,7 +40,7 @@ public final class DnsQuery {
      * Encodes a recursive query. {@code edns} adds an OPT record, which allows large responses and
      * is required for the DNSSEC OK flag.
      */
-    public static byte[] write(int id, Request request, boolean edns) {
+    public static byte[] write(int id, QuestionWithFlags request, boolean edns) {
         var name = request.question().name().bytes();
         var out =
                 ByteBuffer.allocate(
@@ -69,7 +69,8 @@ public final class DnsQuery {
      * A question with the flags that affect its answer: DNSSEC OK (RFC 3225) and Checking Disabled
      * (RFC 4035).
      */
-    public record Request(DnsQuestion question, boolean dnssec, boolean checkingDisabled) {}
+    public record QuestionWithFlags(
+            DnsQuestion question, boolean dnssec, boolean checkingDisabled) {}
 
     public byte[] bytes() {
         return bytes;
@@ -176,8 +177,8 @@ public final class DnsQuery {
      * Returns the query's question and its DNSSEC flags. Call this method only after {@link #read}
      * has returned {@code NOERROR}. The same applies to the methods that follow it.
      */
-    public Request request() {
-        return new Request(
+    public QuestionWithFlags request() {
+        return new QuestionWithFlags(
                 Objects.requireNonNull(question()),
                 dnssec,
                 (flags() & DnsHeader.CHECKING_DISABLED) != 0);

@@ -74,7 +74,7 @@ final class DnsReader {
                 in.getChar(0),
                 truncated,
                 question,
-                new DnsSections(rcode, answers, authority, additional),
+                new DnsResponseSections(rcode, answers, authority, additional),
                 referral,
                 edns);
     }

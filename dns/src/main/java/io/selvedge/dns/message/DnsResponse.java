@@ -19,7 +19,7 @@ public record DnsResponse(
         int id,
         boolean truncated,
         @Nullable DnsQuestion question,
-        DnsSections sections,
+        DnsResponseSections sections,
         boolean referral,
         boolean edns) {
     /** Returns whether the response answers or denies the question, even if it is truncated. */

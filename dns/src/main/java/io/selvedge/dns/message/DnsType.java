@@ -39,19 +39,19 @@ public final class DnsType {
      * @param offset the number of bytes before the first name
      * @param compressed whether the names may be compressed when they are sent
      */
-    record NameLayout(int offset, int count, boolean compressed) {}
+    record RdataNameLayout(int offset, int count, boolean compressed) {}
 
-    static NameLayout nameLayout(int type) {
+    static RdataNameLayout nameLayout(int type) {
         return switch (type) {
-            case NS, 3, 4, CNAME, 7, 8, 9, PTR -> new NameLayout(0, 1, true);
-            case SOA, 14 -> new NameLayout(0, 2, true);
-            case MX -> new NameLayout(2, 1, true);
-            case 17 -> new NameLayout(0, 2, false);
-            case 18, 21, 36 -> new NameLayout(2, 1, false);
-            case 26 -> new NameLayout(2, 2, false);
-            case SRV -> new NameLayout(6, 1, false);
-            case 39 -> new NameLayout(0, 1, false);
-            default -> new NameLayout(0, 0, false);
+            case NS, 3, 4, CNAME, 7, 8, 9, PTR -> new RdataNameLayout(0, 1, true);
+            case SOA, 14 -> new RdataNameLayout(0, 2, true);
+            case MX -> new RdataNameLayout(2, 1, true);
+            case 17 -> new RdataNameLayout(0, 2, false);
+            case 18, 21, 36 -> new RdataNameLayout(2, 1, false);
+            case 26 -> new RdataNameLayout(2, 2, false);
+            case SRV -> new RdataNameLayout(6, 1, false);
+            case 39 -> new RdataNameLayout(0, 1, false);
+            default -> new RdataNameLayout(0, 0, false);
         };
     }
 

@@ -80,8 +80,8 @@ public final class EncodedDnsAnswer {
      * @param rotatable the number of leading answers that are equally preferred addresses of the
      *     queried name
      */
-    public EncodedDnsAnswer(DomainName queryName, DnsSections sections, int rotatable) {
-        var writer = new Compressor(queryName);
+    public EncodedDnsAnswer(DomainName queryName, DnsResponseSections sections, int rotatable) {
+        var writer = new NameCompressor(queryName);
         var all = sections.all();
         var offsets = new char[all.size()];
         int count = 0;
@@ -107,7 +107,7 @@ public final class EncodedDnsAnswer {
     }
 
     public static EncodedDnsAnswer empty(Rcode rcode) {
-        return new EncodedDnsAnswer(DomainName.ROOT, DnsSections.empty(rcode), 0);
+        return new EncodedDnsAnswer(DomainName.ROOT, DnsResponseSections.empty(rcode), 0);
     }
 
     public Rcode rcode() {
@@ -180,7 +180,7 @@ public final class EncodedDnsAnswer {
     }
 
     /** Decodes the sections back into records. */
-    public DnsSections sections(DomainName queryName) {
+    public DnsResponseSections sections(DomainName queryName) {
         var name = queryName.bytes();
         var message =
                 ByteBuffer.allocate(DnsHeader.SIZE + name.length + 4 + body.length)
@@ -211,14 +211,14 @@ public final class EncodedDnsAnswer {
     /**
      * Writes the records that follow a question, with name compression (RFC 1035, section 4.1.4).
      */
-    private static final class Compressor {
+    private static final class NameCompressor {
         private static final int POINTER_LIMIT = 0x4000;
 
         private final ByteArrayOutputStream out = new ByteArrayOutputStream();
         private final Map<List<String>, Integer> offsets = new HashMap<>();
         private final int start;
 
-        Compressor(DomainName queryName) {
+        NameCompressor(DomainName queryName) {
             this.start = DnsHeader.SIZE + name(queryName, DnsHeader.SIZE, false).length + 4;
         }
 

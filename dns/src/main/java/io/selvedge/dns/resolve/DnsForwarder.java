@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.dns.resolve;
 
-import io.selvedge.dns.message.DnsQuery.Request;
+import io.selvedge.dns.message.DnsQuery.QuestionWithFlags;
 import io.selvedge.dns.message.DnsResponse;
 import io.selvedge.dns.message.EncodedDnsAnswer;
 import io.selvedge.dns.message.Rcode;
@@ -37,11 +37,11 @@ final class DnsForwarder {
 
     private static final EncodedDnsAnswer FAILURE = EncodedDnsAnswer.empty(Rcode.SERVFAIL);
 
-    private final ResolveSettings settings;
+    private final ResolverSettings settings;
     private final UpstreamServers upstreams;
     private final ResolverIo io;
     private final DnsCounters counts;
-    private final Map<Request, List<Waiter>> inFlight = new HashMap<>();
+    private final Map<QuestionWithFlags, List<WaitingClient>> inFlight = new HashMap<>();
     private final Map<IpAddress, Integer> waitingByClient = new HashMap<>();
     private UpstreamCache cache = new UpstreamCache();
     private int waiting;
@@ -55,10 +55,10 @@ final class DnsForwarder {
         void onAnswer(EncodedDnsAnswer answer, DnsResponseSource origin);
     }
 
-    private record Waiter(IpAddress client, boolean tcp, Listener listener) {}
+    private record WaitingClient(IpAddress client, boolean tcp, Listener listener) {}
 
     DnsForwarder(
-            ResolveSettings settings,
+            ResolverSettings settings,
             UpstreamServers upstreams,
             ResolverIo io,
             DnsCounters counts) {
@@ -72,7 +72,7 @@ final class DnsForwarder {
         cache = new UpstreamCache();
     }
 
-    void resolve(Request request, IpAddress client, boolean tcp, Listener listener) {
+    void resolve(QuestionWithFlags request, IpAddress client, boolean tcp, Listener listener) {
         long now = io.millis();
         var cached = usable(request);
         if (cached != null && now < cached.receivedAt + cached.ttlMillis) {
@@ -96,7 +96,7 @@ final class DnsForwarder {
             waiting++;
             waitingByClient.merge(client, 1, Integer::sum);
             var waiters = lookUp(request);
-            waiters.add(new Waiter(client, tcp, listener));
+            waiters.add(new WaitingClient(client, tcp, listener));
             if (cached != null && waiters.size() == 1) {
                 io.schedule(
                         STALE_AFTER_MILLIS,
@@ -113,7 +113,7 @@ final class DnsForwarder {
      * IP families and every search domain, most of which get negative answers. If any of these
      * queries fails instead, the pod may abandon the whole lookup.
      */
-    private @Nullable CachedAnswer usable(Request request) {
+    private @Nullable CachedAnswer usable(QuestionWithFlags request) {
         var cached = cache.get(request);
         return cached != null
                         && io.millis()
@@ -126,12 +126,12 @@ final class DnsForwarder {
                 : null;
     }
 
-    private boolean areAllDown(Request request) {
+    private boolean areAllDown(QuestionWithFlags request) {
         return upstreams.of(request.question().name()).stream()
                 .noneMatch(each -> each.state() == UpstreamServers.State.UP);
     }
 
-    private void refresh(Request request, CachedAnswer cached) {
+    private void refresh(QuestionWithFlags request, CachedAnswer cached) {
         if (io.millis() >= cached.retryAt
                 && inFlight.size() < FloodLimits.MAX_DNS_PENDING
                 && !upstreams.of(request.question().name()).isEmpty()) {
@@ -139,7 +139,7 @@ final class DnsForwarder {
         }
     }
 
-    private List<Waiter> lookUp(Request request) {
+    private List<WaitingClient> lookUp(QuestionWithFlags request) {
         return inFlight.computeIfAbsent(
                 request,
                 _ -> {
@@ -158,21 +158,21 @@ final class DnsForwarder {
      * Passes a truncated answer on to the waiting UDP clients, which can use its records or retry
      * over TCP. A truncated answer is never cached.
      */
-    private void sendTruncated(Request request, DnsResponse partial) {
+    private void sendTruncated(QuestionWithFlags request, DnsResponse partial) {
         var waiters = Objects.requireNonNull(inFlight.get(request));
         var udp = new ArrayList<>(waiters);
-        udp.removeIf(Waiter::tcp);
+        udp.removeIf(WaitingClient::tcp);
         waiters.removeIf(each -> !each.tcp());
         var answer = encode(request, partial);
         notifyWaiters(udp, each -> each.onAnswer(answer, DnsResponseSource.UPSTREAM));
     }
 
-    private static EncodedDnsAnswer encode(Request request, DnsResponse response) {
+    private static EncodedDnsAnswer encode(QuestionWithFlags request, DnsResponse response) {
         var answer = new EncodedDnsAnswer(request.question().name(), response.sections(), 0);
         return response.truncated() ? answer.truncated() : answer;
     }
 
-    private void complete(Request request, @Nullable DnsResponse response) {
+    private void complete(QuestionWithFlags request, @Nullable DnsResponse response) {
         long now = io.millis();
         var previous = usable(request);
         if (response != null && response.isAnswer() && response.truncated()) {
@@ -207,7 +207,7 @@ final class DnsForwarder {
      * the records that arrived. Without any records, an expired answer is more useful.
      */
     private void completeTruncated(
-            Request request, DnsResponse partial, @Nullable CachedAnswer previous) {
+            QuestionWithFlags request, DnsResponse partial, @Nullable CachedAnswer previous) {
         boolean empty = partial.sections().answers().isEmpty();
         if (previous == null) {
             sendTruncated(request, partial);
@@ -224,7 +224,7 @@ final class DnsForwarder {
      * Returns the answer for a client when the upstream servers returned only an error or a
      * referral. Errors about the format of the upstream query do not apply to the client's query.
      */
-    private static EncodedDnsAnswer passedOn(Request request, DnsResponse response) {
+    private static EncodedDnsAnswer passedOn(QuestionWithFlags request, DnsResponse response) {
         return switch (response.sections().rcode()) {
             case REFUSED, NOTIMP -> EncodedDnsAnswer.empty(response.sections().rcode());
             case NOERROR -> encode(request, response);
@@ -232,7 +232,7 @@ final class DnsForwarder {
         };
     }
 
-    private void notifyWaiters(List<Waiter> waiters, Consumer<Listener> action) {
+    private void notifyWaiters(List<WaitingClient> waiters, Consumer<Listener> action) {
         var all = List.copyOf(waiters);
         waiters.clear();
         waiting -= all.size();

@@ -3,7 +3,7 @@
 package io.selvedge.dns.resolve;
 
 import io.selvedge.dns.message.DnsQuestion;
-import io.selvedge.dns.message.DnsSections;
+import io.selvedge.dns.message.DnsResponseSections;
 import io.selvedge.plan.service.DnsRankedEndpoint;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -21,7 +21,7 @@ import java.util.Map;
  */
 public record DnsLookupResult(
         DnsQuestion question,
-        DnsSections sections,
+        DnsResponseSections sections,
         DnsResponseSource origin,
         String rule,
         List<DnsRankedEndpoint> endpoints,

@@ -5,7 +5,7 @@ package io.selvedge.dns.resolve;
 import io.selvedge.dns.message.DnsQuery;
 import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsResponse;
-import io.selvedge.dns.message.DnsSections;
+import io.selvedge.dns.message.DnsResponseSections;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.EncodedDnsAnswer;
@@ -27,13 +27,13 @@ public final class DnsProbeMessage {
     static final EncodedDnsAnswer ANSWER =
             new EncodedDnsAnswer(
                     QUESTION.name(),
-                    new DnsSections(Rcode.NOERROR, RECORDS, List.of(), List.of()),
+                    new DnsResponseSections(Rcode.NOERROR, RECORDS, List.of(), List.of()),
                     0);
 
     private DnsProbeMessage() {}
 
     public static byte[] query() {
-        return DnsQuery.write(0, new DnsQuery.Request(QUESTION, false, false), false);
+        return DnsQuery.write(0, new DnsQuery.QuestionWithFlags(QUESTION, false, false), false);
     }
 
     /** Returns whether a response to {@link #query} comes from a Selvedge DNS server. */

@@ -3,7 +3,7 @@
 package io.selvedge.dns.resolve;
 
 import io.selvedge.dns.message.DnsQuery;
-import io.selvedge.dns.message.DnsQuery.Request;
+import io.selvedge.dns.message.DnsQuery.QuestionWithFlags;
 import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsResponseWriter;
 import io.selvedge.dns.message.DnsResponseWriter.ServerFlags;
@@ -34,7 +34,7 @@ public final class DnsResponder {
     private static final EncodedDnsAnswer REFUSED_ANSWER = EncodedDnsAnswer.empty(Rcode.REFUSED);
     private static final IpAddress HOST = IpAddress.parse("127.0.0.1");
 
-    private final ResolveSettings settings;
+    private final ResolverSettings settings;
     private final DnsCounters counts;
     private final UpstreamServers upstreams;
     private final DnsForwarder forwarder;
@@ -46,7 +46,10 @@ public final class DnsResponder {
     private LocalDnsZones zones;
 
     public DnsResponder(
-            ResolveSettings settings, ServiceDnsSnapshot facts, ResolverIo io, DnsCounters counts) {
+            ResolverSettings settings,
+            ServiceDnsSnapshot facts,
+            ResolverIo io,
+            DnsCounters counts) {
         this.settings = settings;
         this.counts = counts;
         this.upstreams = new UpstreamServers(forwards(settings, facts), io);
@@ -68,7 +71,7 @@ public final class DnsResponder {
 
     /** Returns the fabric's upstream servers by zone, overridden by the node's own settings. */
     private static Map<DomainName, List<InetSocketAddress>> forwards(
-            ResolveSettings settings, ServiceDnsSnapshot facts) {
+            ResolverSettings settings, ServiceDnsSnapshot facts) {
         var forwards = new HashMap<DomainName, List<InetSocketAddress>>();
         facts.fabricDns()
                 .forwards()
@@ -198,7 +201,7 @@ public final class DnsResponder {
      * returned even if its target cannot be resolved.
      */
     private void forward(
-            Request request,
+            QuestionWithFlags request,
             @Nullable DnsZoneAnswer localAnswer,
             IpAddress client,
             boolean tcp,
@@ -209,7 +212,8 @@ public final class DnsResponder {
             return;
         }
         forwarder.resolve(
-                new Request(new DnsQuestion(target, request.question().type()), false, false),
+                new QuestionWithFlags(
+                        new DnsQuestion(target, request.question().type()), false, false),
                 client,
                 tcp,
                 (answer, _) -> {
@@ -283,7 +287,7 @@ public final class DnsResponder {
                             Map.of()));
         } else {
             forward(
-                    new Request(question, false, false),
+                    new QuestionWithFlags(question, false, false),
                     localAnswer,
                     HOST,
                     true,

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.dns.resolve;
 
-import io.selvedge.dns.message.DnsQuery.Request;
+import io.selvedge.dns.message.DnsQuery.QuestionWithFlags;
 import io.selvedge.dns.message.DnsQuestion;
-import io.selvedge.dns.message.DnsSections;
+import io.selvedge.dns.message.DnsResponseSections;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.EncodedDnsAnswer;
 import io.selvedge.dns.message.Rcode;
@@ -50,7 +50,7 @@ final class UpstreamCache {
          * Creates a cache entry with capped TTLs. A negative answer without an SOA record expires
          * immediately.
          */
-        static CachedAnswer of(DnsQuestion question, DnsSections sections, long now) {
+        static CachedAnswer of(DnsQuestion question, DnsResponseSections sections, long now) {
             boolean positive =
                     sections.rcode() == Rcode.NOERROR
                             && sections.answers().stream()
@@ -81,12 +81,12 @@ final class UpstreamCache {
         }
     }
 
-    @Nullable CachedAnswer get(Request request) {
+    @Nullable CachedAnswer get(QuestionWithFlags request) {
         var cached = found.entries.get(request);
         return cached == null ? missing.entries.get(request) : cached;
     }
 
-    void put(Request request, CachedAnswer cached) {
+    void put(QuestionWithFlags request, CachedAnswer cached) {
         if (cached.positive && cached.ttlMillis == 0) {
             return;
         } // An answer with TTL 0 must not be cached (RFC 8767, section 7).
@@ -97,7 +97,7 @@ final class UpstreamCache {
 
     /** A cache partition with a size limit in bytes and least-recently-used eviction. */
     private static final class LruPartition {
-        private final LinkedHashMap<Request, CachedAnswer> entries =
+        private final LinkedHashMap<QuestionWithFlags, CachedAnswer> entries =
                 new LinkedHashMap<>(16, 0.75f, true);
         private int free;
 
@@ -105,7 +105,7 @@ final class UpstreamCache {
             this.free = bytes;
         }
 
-        void add(Request request, CachedAnswer cached) {
+        void add(QuestionWithFlags request, CachedAnswer cached) {
             entries.put(request, cached);
             free -= weight(request, cached);
             while (free < 0) {
@@ -113,12 +113,12 @@ final class UpstreamCache {
             }
         }
 
-        void remove(Request request) {
+        void remove(QuestionWithFlags request) {
             var cached = entries.remove(request);
             free += cached == null ? 0 : weight(request, cached);
         }
 
-        private static int weight(Request request, CachedAnswer cached) {
+        private static int weight(QuestionWithFlags request, CachedAnswer cached) {
             return 150
                     + cached.answer.weight()
                     + request.question().name().labels().stream()

@@ -3,7 +3,7 @@
 package io.selvedge.dns.resolve;
 
 import io.selvedge.dns.message.DnsQuery;
-import io.selvedge.dns.message.DnsQuery.Request;
+import io.selvedge.dns.message.DnsQuery.QuestionWithFlags;
 import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsResponse;
 import io.selvedge.dns.message.DnsType;
@@ -33,7 +33,7 @@ final class UpstreamDnsLookup {
      */
     static final long TIMEOUT_MILLIS = 4_500;
 
-    private final Request request;
+    private final QuestionWithFlags request;
     private final List<Upstream> remaining;
     private final ResolverIo io;
     private final Consumer<DnsResponse> onTruncated;
@@ -55,7 +55,7 @@ final class UpstreamDnsLookup {
      *     response, or null if no server responded
      */
     UpstreamDnsLookup(
-            Request request,
+            QuestionWithFlags request,
             List<Upstream> upstreams,
             ResolverIo io,
             Consumer<DnsResponse> onTruncated,
@@ -194,7 +194,8 @@ final class UpstreamDnsLookup {
             var query =
                     DnsQuery.write(
                             (int) io.random(),
-                            new Request(new DnsQuestion(name, DnsType.HINFO), false, false),
+                            new QuestionWithFlags(
+                                    new DnsQuestion(name, DnsType.HINFO), false, false),
                             false);
             io.schedule(
                     TIMEOUT_MILLIS,

@@ -7,7 +7,7 @@ import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsResponse;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
-import io.selvedge.plan.service.PodDnsPath;
+import io.selvedge.plan.service.PodDnsAddresses;
 import java.net.InetSocketAddress;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -79,7 +79,8 @@ public final class UpstreamServers {
         private Upstream(InetSocketAddress address) {
             this.address = address;
             // A check of the local stub resolver causes little traffic, and it is often disabled.
-            this.suspect = address.getAddress().equals(PodDnsPath.STUB_RESOLVER.toInetAddress());
+            this.suspect =
+                    address.getAddress().equals(PodDnsAddresses.STUB_RESOLVER.toInetAddress());
         }
 
         InetSocketAddress address() {
@@ -137,7 +138,8 @@ public final class UpstreamServers {
             }
             checkDue = io.millis() + CHECK_INTERVAL_MILLIS;
             int id = (int) io.random() & 0xffff;
-            var request = new DnsQuery.Request(new DnsQuestion(zone, DnsType.NS), false, false);
+            var request =
+                    new DnsQuery.QuestionWithFlags(new DnsQuestion(zone, DnsType.NS), false, false);
             var query =
                     io.sendQuery(
                             address,

@@ -19,16 +19,16 @@ final class ZoneAnswerCache {
     private static final int MAX_PROBES = 8;
     private static final int WEIGHT_MAX = 4 << 20;
 
-    private @Nullable Slot[] slots = new Slot[SLOTS_MIN];
+    private @Nullable CacheEntry[] slots = new CacheEntry[SLOTS_MIN];
     private int count;
     private int weight;
 
-    private static final class Slot {
+    private static final class CacheEntry {
         final int hash;
         final byte[] key;
         final EncodedDnsAnswer answer;
 
-        Slot(DnsQuery query, EncodedDnsAnswer answer) {
+        CacheEntry(DnsQuery query, EncodedDnsAnswer answer) {
             this.hash = query.hash();
             this.key = query.key();
             this.answer = answer;
@@ -55,10 +55,10 @@ final class ZoneAnswerCache {
         }
         if (++count > slots.length / 3 && slots.length < SLOTS_MAX) {
             var previous = slots;
-            slots = new Slot[2 * previous.length];
+            slots = new CacheEntry[2 * previous.length];
             Stream.of(previous).filter(Objects::nonNull).forEach(this::put);
         }
-        var slot = new Slot(query, answer);
+        var slot = new CacheEntry(query, answer);
         weight += slot.key.length + answer.weight();
         put(slot);
     }
@@ -67,7 +67,7 @@ final class ZoneAnswerCache {
      * Inserts an entry. If all slots in its probe sequence are occupied, the last one is
      * overwritten.
      */
-    private void put(Slot slot) {
+    private void put(CacheEntry slot) {
         int step = 0;
         while (step < MAX_PROBES - 1 && slots[index(slot.hash, step)] != null) {
             step++;
@@ -76,7 +76,7 @@ final class ZoneAnswerCache {
     }
 
     void clear() {
-        slots = new Slot[SLOTS_MIN];
+        slots = new CacheEntry[SLOTS_MIN];
         count = 0;
         weight = 0;
     }

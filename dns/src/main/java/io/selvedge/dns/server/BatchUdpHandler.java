@@ -29,8 +29,8 @@ final class BatchUdpHandler implements EpollIoHandle, DnsSockets.Listener {
     private final Socket socket;
     private final DnsClientAccessControl admission;
     private final boolean external;
-    private final MmsgBuffer in = new MmsgBuffer(DnsQuery.SIZE_MAX);
-    private final MmsgBuffer out = new MmsgBuffer(DnsQuery.UDP_MAX);
+    private final DatagramBatchBuffer in = new DatagramBatchBuffer(DnsQuery.SIZE_MAX);
+    private final DatagramBatchBuffer out = new DatagramBatchBuffer(DnsQuery.UDP_MAX);
     private @Nullable IoRegistration registration;
     private boolean reading;
 
@@ -78,10 +78,11 @@ final class BatchUdpHandler implements EpollIoHandle, DnsSockets.Listener {
         reading = true;
         for (int i = 0, count = in.receive(socket.intValue()); i < count; i++) {
             var peer = in.peer(i);
-            var client = admission.client(MmsgBuffer.addressOf(peer), external);
+            var client = admission.client(DatagramBatchBuffer.addressOf(peer), external);
             try {
                 if (client != null) {
-                    admission.answer(in.read(i, admission.queryBuffer()), new Sender(peer, client));
+                    admission.answer(
+                            in.read(i, admission.queryBuffer()), new QueryOrigin(peer, client));
                 }
             } catch (RuntimeException bug) {
                 LOG.error("failed to answer a DNS query", bug);
@@ -108,11 +109,11 @@ final class BatchUdpHandler implements EpollIoHandle, DnsSockets.Listener {
         stop();
     }
 
-    private final class Sender implements DnsQueryOrigin {
+    private final class QueryOrigin implements DnsQueryOrigin {
         private final byte[] peer;
         private final Client client;
 
-        Sender(byte[] peer, Client client) {
+        QueryOrigin(byte[] peer, Client client) {
             this.peer = peer;
             this.client = client;
         }

@@ -8,7 +8,7 @@ import io.selvedge.dns.resolve.DnsCounters;
 import io.selvedge.dns.resolve.DnsLookupResult;
 import io.selvedge.dns.resolve.DnsResponder;
 import io.selvedge.dns.resolve.QueryLog;
-import io.selvedge.dns.resolve.ResolveSettings;
+import io.selvedge.dns.resolve.ResolverSettings;
 import io.selvedge.dns.resolve.UpstreamServers;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
@@ -57,7 +57,7 @@ public final class DnsServer implements AutoCloseable {
      * @param resync the interval at which resolv.conf is read and failed binds are retried
      */
     public record Settings(
-            ResolveSettings resolve,
+            ResolverSettings resolve,
             Path hostRoot,
             Path resolvConf,
             boolean batching,

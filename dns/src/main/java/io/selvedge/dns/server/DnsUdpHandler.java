@@ -38,7 +38,7 @@ final class DnsUdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
             admission.answer(
                     packet.content(),
                     packet.content().readableBytes(),
-                    new Sender(context, packet.sender(), client));
+                    new QueryOrigin(context, packet.sender(), client));
         }
     }
 
@@ -50,7 +50,7 @@ final class DnsUdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
                 .log("failed to answer a DNS query");
     }
 
-    private record Sender(
+    private record QueryOrigin(
             ChannelHandlerContext context, InetSocketAddress address, DnsQueryOrigin.Client client)
             implements DnsQueryOrigin {
         @Override

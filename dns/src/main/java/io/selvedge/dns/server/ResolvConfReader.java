@@ -3,7 +3,7 @@
 package io.selvedge.dns.server;
 
 import io.selvedge.model.FabricDns;
-import io.selvedge.plan.service.PodDnsPath;
+import io.selvedge.plan.service.PodDnsAddresses;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -24,7 +24,7 @@ public final class ResolvConfReader {
 
     /** The address of the stub resolver of systemd-resolved. */
     static final InetSocketAddress STUB =
-            new InetSocketAddress(PodDnsPath.STUB_RESOLVER.toInetAddress(), PORT);
+            new InetSocketAddress(PodDnsAddresses.STUB_RESOLVER.toInetAddress(), PORT);
 
     /** The file in which systemd-resolved lists its own upstream servers. */
     static final Path STUB_UPSTREAMS = Path.of("/run/systemd/resolve/resolv.conf");

@@ -11,7 +11,7 @@ import io.netty.channel.socket.DatagramPacket;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.selvedge.dns.message.DnsResponseWriter;
 import io.selvedge.dns.resolve.ResolverIo;
-import io.selvedge.plan.service.PodDnsPath;
+import io.selvedge.plan.service.PodDnsAddresses;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.util.concurrent.TimeUnit;
@@ -30,7 +30,7 @@ final class SocketResolverIo implements ResolverIo {
     private static final int DATAGRAM_MAX = 4_096;
 
     private static final InetSocketAddress STUB_CLIENT =
-            new InetSocketAddress(PodDnsPath.STUB_CLIENT.toInetAddress(), 0);
+            new InetSocketAddress(PodDnsAddresses.STUB_CLIENT.toInetAddress(), 0);
 
     private final DnsSockets sockets;
     private final SecureRandom random = new SecureRandom();

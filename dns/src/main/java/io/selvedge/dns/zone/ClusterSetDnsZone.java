@@ -63,7 +63,7 @@ record ClusterSetDnsZone(ServiceDirectory directory) {
                     : addresses(stable, imported);
         }
         return rest.getFirst().startsWith("_")
-                ? SrvAnswers.ofNamedPort(
+                ? SrvAnswerBuilder.ofNamedPort(
                         query,
                         imported.service().ports(),
                         rest,
@@ -151,7 +151,7 @@ record ClusterSetDnsZone(ServiceDirectory directory) {
         var service = imported.service();
         var query = stable.withMaxTtl(GlobalDnsZone.SHORT_TTL);
         if (service.isHeadless()) {
-            return SrvAnswers.ofEndpoints(
+            return SrvAnswerBuilder.ofEndpoints(
                     query,
                     ports,
                     imported.workingDnsEndpoints(),
@@ -163,7 +163,7 @@ record ClusterSetDnsZone(ServiceDirectory directory) {
         var name = name(service, List.of());
         return name == null
                 ? query.nxDomain(NO_SUCH_NAME)
-                : SrvAnswers.ofService(query, ports, name, clusterSetIps(service));
+                : SrvAnswerBuilder.ofService(query, ports, name, clusterSetIps(service));
     }
 
     /** Returns the names of a remote endpoint of headless Services (section 2.4.3). */

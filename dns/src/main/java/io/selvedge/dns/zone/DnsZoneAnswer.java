@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.dns.zone;
 
-import io.selvedge.dns.message.DnsSections;
+import io.selvedge.dns.message.DnsResponseSections;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.plan.service.DnsRankedEndpoint;
 import java.util.List;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param alias the CNAME target that still has to be resolved; null if the answer is complete
  */
 public record DnsZoneAnswer(
-        DnsSections sections,
+        DnsResponseSections sections,
         int rotatable,
         String rule,
         List<DnsRankedEndpoint> endpoints,

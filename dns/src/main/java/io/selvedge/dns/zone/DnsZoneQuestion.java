@@ -3,7 +3,7 @@
 package io.selvedge.dns.zone;
 
 import io.selvedge.dns.message.DnsQuestion;
-import io.selvedge.dns.message.DnsSections;
+import io.selvedge.dns.message.DnsResponseSections;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.Rcode;
@@ -44,7 +44,7 @@ record DnsZoneQuestion(DnsQuestion question, DomainName zone, int ttl) {
 
     private DnsZoneAnswer negative(Rcode rcode, String rule) {
         return new DnsZoneAnswer(
-                new DnsSections(rcode, List.of(), List.of(soa()), List.of()),
+                new DnsResponseSections(rcode, List.of(), List.of(soa()), List.of()),
                 0,
                 rule,
                 List.of(),
@@ -59,7 +59,7 @@ record DnsZoneQuestion(DnsQuestion question, DomainName zone, int ttl) {
         return matching.isEmpty()
                 ? noData(rule)
                 : new DnsZoneAnswer(
-                        new DnsSections(
+                        new DnsResponseSections(
                                 Rcode.NOERROR,
                                 matching,
                                 List.of(),

@@ -3,7 +3,7 @@
 package io.selvedge.dns.zone;
 
 import io.selvedge.dns.message.DnsQuestion;
-import io.selvedge.dns.message.DnsSections;
+import io.selvedge.dns.message.DnsResponseSections;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
@@ -23,14 +23,14 @@ public final class LocalDnsZones {
     private static final int ALIASES_MAX = 8;
 
     private final ZoneSettings settings;
-    private final ClusterDnsZone cluster;
+    private final ClusterDomainDnsZone cluster;
     private final GlobalDnsZone global;
     private final ServiceDirectory directory;
 
     public LocalDnsZones(ZoneSettings settings, ServiceDnsSnapshot facts) {
         this.directory = new ServiceDirectory(facts);
         this.settings = settings;
-        this.cluster = new ClusterDnsZone(settings, directory);
+        this.cluster = new ClusterDomainDnsZone(settings, directory);
         this.global = new GlobalDnsZone(directory);
     }
 
@@ -83,7 +83,7 @@ public final class LocalDnsZones {
                                 Objects.requireNonNull(zone.prepend(List.of(kind))).labels())
                         > 1) {
                     return new DnsZoneAnswer(
-                            DnsSections.empty(Rcode.NXDOMAIN),
+                            DnsResponseSections.empty(Rcode.NXDOMAIN),
                             0,
                             "the name is a cluster name with a search domain appended",
                             List.of(),

@@ -10,7 +10,7 @@ import io.selvedge.dns.zone.DnsFixtures;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.ClusterSetFixture;
-import io.selvedge.plan.service.PeerLink;
+import io.selvedge.plan.service.DampedPeerState;
 import io.selvedge.testkit.TestRunSettings;
 import java.util.List;
 import java.util.function.IntFunction;
@@ -125,7 +125,7 @@ class DnsResponderTest {
 
     @Test
     void rotatesBestEndpointsAndListsUnreachableLast() {
-        io.plant.link(2, PeerLink.State.DOWN, 0);
+        io.plant.link(2, DampedPeerState.State.DOWN, 0);
         io.addService(DnsFixtures.service("till", List.of(), pod(1), pod(2), pod(16)));
 
         assertThat(Stream.generate(() -> io.ask(TILL).summary()).limit(50).distinct())

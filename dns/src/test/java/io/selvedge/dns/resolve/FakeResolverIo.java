@@ -85,7 +85,7 @@ final class FakeResolverIo implements ResolverIo {
     FakeResolverIo(boolean lastKnownGood, int podRate, String stubDomain) {
         responder =
                 new DnsResponder(
-                        new ResolveSettings(
+                        new ResolverSettings(
                                 DnsFixtures.ZONES,
                                 Map.of(DomainName.parse(stubDomain), List.of(CORP_UPSTREAM)),
                                 Duration.ofHours(1),

@@ -12,7 +12,7 @@ import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.resolve.DnsCounters;
 import io.selvedge.dns.resolve.DnsJava;
 import io.selvedge.dns.resolve.DnsResponseSource;
-import io.selvedge.dns.resolve.ResolveSettings;
+import io.selvedge.dns.resolve.ResolverSettings;
 import io.selvedge.dns.zone.DnsFixtures;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.ServiceFixture;
@@ -285,7 +285,7 @@ class DnsServerTest {
 
     private DnsServer.Status start(Map<DomainName, List<InetSocketAddress>> forwards, Duration idle)
             throws InterruptedException {
-        var resolve = new ResolveSettings(DnsFixtures.ZONES, forwards, Duration.ZERO, false, 0, 0);
+        var resolve = new ResolverSettings(DnsFixtures.ZONES, forwards, Duration.ZERO, false, 0, 0);
         var server =
                 new DnsServer(
                         new DnsServer.Settings(

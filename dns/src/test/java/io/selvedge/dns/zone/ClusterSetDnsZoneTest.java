@@ -21,7 +21,7 @@ import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.dns.message.DnsQuestion;
-import io.selvedge.dns.message.DnsSections;
+import io.selvedge.dns.message.DnsResponseSections;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.Rcode;
@@ -228,7 +228,7 @@ class ClusterSetDnsZoneTest {
         return new LocalDnsZones(DnsFixtures.ZONES, set.snapshot(EDGE));
     }
 
-    private DnsSections ask(String name, int type) {
+    private DnsResponseSections ask(String name, int type) {
         return Objects.requireNonNull(zones().answer(new DnsQuestion(DomainName.parse(name), type)))
                 .sections();
     }

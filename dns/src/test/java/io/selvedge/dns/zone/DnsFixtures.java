@@ -58,7 +58,7 @@ public final class DnsFixtures {
                 addresses.stream().map(IpAddress::parse).toList(),
                 new TreeSet<>(List.of(new ServiceSpec.Port("web", "TCP", 80, 8080, 0))),
                 0,
-                ServiceSpec.Distribution.EVEN,
+                ServiceSpec.TrafficDistribution.EVEN,
                 new TreeSet<>(pods),
                 new ServiceSpec.Options(
                         new TreeMap<>(),

@@ -16,12 +16,12 @@ import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.dns.message.DnsQuestion;
-import io.selvedge.dns.message.DnsSections;
+import io.selvedge.dns.message.DnsResponseSections;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.message.ResourceRecord;
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.service.GlobalServiceFixture;
@@ -109,7 +109,7 @@ class GlobalDnsZoneTest {
     @Test
     void hidesPodsFromNodeOutsideCommunity() {
         set.export(SUZHOU, headless(pod(SUZHOU, EDGE)));
-        set.share(BEIJING, ClusterAdmission.CLOUD_MEMBER);
+        set.share(BEIJING, ClusterSetAdmission.CLOUD_MEMBER);
 
         for (var name : List.of(NAME, "suzhou." + NAME, "till-1.suzhou." + NAME)) {
             assertThat(ask(name, DnsType.A).rcode()).as(name).isEqualTo(Rcode.NXDOMAIN);
@@ -165,7 +165,7 @@ class GlobalDnsZoneTest {
         return new LocalDnsZones(DnsFixtures.ZONES, set.snapshot(EDGE));
     }
 
-    private DnsSections ask(String name, int type) {
+    private DnsResponseSections ask(String name, int type) {
         return Objects.requireNonNull(zones().answer(new DnsQuestion(DomainName.parse(name), type)))
                 .sections();
     }

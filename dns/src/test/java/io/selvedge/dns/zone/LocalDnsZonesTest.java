@@ -11,9 +11,9 @@ import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.message.ResourceRecord;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.LocalPods.Claim;
+import io.selvedge.model.LocalServicePods.ReportedState;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.plan.service.PeerLink;
+import io.selvedge.plan.service.DampedPeerState;
 import io.selvedge.plan.service.ServiceFixture;
 import java.util.Collections;
 import java.util.List;
@@ -42,8 +42,8 @@ class LocalDnsZonesTest {
                         "till", List.of(), pod(18), pod(17), pod(16), pod(3), pod(2), pod(1)));
         assertThat(nodes(GLOBAL)).containsExactly(1, 2, 16, 17, 18, 3);
 
-        plant.link(2, PeerLink.State.DOWN, 0);
-        plant.link(16, PeerLink.State.FLAPPING, 0);
+        plant.link(2, DampedPeerState.State.DOWN, 0);
+        plant.link(16, DampedPeerState.State.FLAPPING, 0);
         assertThat(nodes(GLOBAL)).containsExactly(1, 17, 18, 16, 2, 3);
         assertThat(nodes("beijing." + GLOBAL))
                 .isEqualTo(nodes("till.shop.beijing.global"))
@@ -55,7 +55,7 @@ class LocalDnsZonesTest {
     @Test
     void ranksHealthyEndpointsEquallyInClusterDomain() {
         plant.putService(DnsFixtures.service("till", List.of(), pod(1), pod(2), pod(18)));
-        plant.link(2, PeerLink.State.DOWN, 0);
+        plant.link(2, DampedPeerState.State.DOWN, 0);
 
         assertThat(nodes(TILL)).containsExactly(1, 18, 2);
         assertThat(ask(TILL, DnsType.A).rotatable()).isEqualTo(2);
@@ -69,8 +69,8 @@ class LocalDnsZonesTest {
     @Test
     void updatesHostnameAndPtrRecordsWhenPodMoves() {
         plant.putService(DnsFixtures.service("till", List.of(), pod(2, hostname("till-2"))));
-        plant.claims(2, ServiceFixture.entry("till-2", "10.244.2.7", Claim.GONE));
-        plant.claims(1, ServiceFixture.entry("till-2", "10.244.1.9", Claim.READY));
+        plant.claims(2, ServiceFixture.entry("till-2", "10.244.2.7", ReportedState.GONE));
+        plant.claims(1, ServiceFixture.entry("till-2", "10.244.1.9", ReportedState.READY));
 
         for (var name : List.of(TILL, "till-2." + TILL, "till-2.beijing." + GLOBAL)) {
             assertThat(values(name, DnsType.A)).containsExactly("10.244.1.9");
@@ -84,11 +84,12 @@ class LocalDnsZonesTest {
     @Test
     void omitsDeletedPodEvenIfUnreadyPodsArePublished() {
         var unready =
-                ServiceSpec.PodAttributes.DEFAULT.withCondition(ServiceSpec.Condition.UNREADY);
+                ServiceSpec.PodAttributes.DEFAULT.withCondition(
+                        ServiceSpec.EndpointCondition.UNREADY);
         plant.putService(
                 DnsFixtures.service(
                         "till", List.of(), "", true, List.of(pod(1, unready), pod(2, unready))));
-        plant.claims(2, ServiceFixture.entry("till-2", "10.244.2.7", Claim.GONE));
+        plant.claims(2, ServiceFixture.entry("till-2", "10.244.2.7", ReportedState.GONE));
 
         assertThat(nodes(TILL)).containsExactly(1);
     }
@@ -173,7 +174,7 @@ class LocalDnsZonesTest {
 
     private static ServiceSpec.PodAttributes hostname(String name) {
         return new ServiceSpec.PodAttributes(
-                ServiceSpec.Condition.READY,
+                ServiceSpec.EndpointCondition.READY,
                 "",
                 name,
                 List.of(),

@@ -33,7 +33,7 @@ final class DnsGapMeter implements AutoCloseable {
     private static final Duration INTERVAL = Duration.ofMillis(50);
     private static final int TIMEOUT_MILLIS = 5_000;
 
-    private final DnsQuery.Request request;
+    private final DnsQuery.QuestionWithFlags request;
     private final String address;
     private final DatagramSocket reused;
     private final List<Thread> clients = new ArrayList<>();
@@ -68,7 +68,7 @@ final class DnsGapMeter implements AutoCloseable {
     /** Starts resolving a name whose only A record has the given address. */
     DnsGapMeter(Netns pod, String name, String address) {
         this.request =
-                new DnsQuery.Request(
+                new DnsQuery.QuestionWithFlags(
                         new DnsQuestion(DomainName.parse(name), DnsType.A), false, false);
         this.address = address;
         var socket = pod.inside(DatagramSocket::new);

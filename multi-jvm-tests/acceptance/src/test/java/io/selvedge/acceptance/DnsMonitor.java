@@ -75,7 +75,7 @@ final class DnsMonitor {
         var query =
                 DnsQuery.write(
                         1,
-                        new DnsQuery.Request(
+                        new DnsQuery.QuestionWithFlags(
                                 new DnsQuestion(DomainName.parse(name), DnsType.A), false, false),
                         true);
         var packet = new DatagramPacket(new byte[DnsQuery.UDP_MAX], DnsQuery.UDP_MAX);

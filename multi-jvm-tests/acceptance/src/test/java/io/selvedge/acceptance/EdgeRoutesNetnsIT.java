@@ -5,7 +5,7 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.ip.IpDriver;
-import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Scope;
@@ -42,7 +42,7 @@ class EdgeRoutesNetnsIT {
                     node.commands(),
                     HostNetworkSettings.sysctls(),
                     FlannelFabric.DEFAULTS.forwardingDevices(),
-                    new ProbeNamespace(node.commands(), "none"));
+                    new ProbePodNamespace(node.commands(), "none"));
 
     @AfterEach
     void delete() throws IOException {

@@ -227,7 +227,8 @@ class OperationsIT {
             var dashboard =
                     new ObjectMapper()
                             .readTree(LabPrometheus.MONITORING.resolve("dashboard.json").toFile());
-            // This lab has no remote clusters, so ClusterMetricsTest checks the series about them.
+            // This lab has no remote clusters, so RemoteClusterMetricsTest checks the series about
+            // them.
             for (var series : findAll("(selvedge_(?!cluster_)\\w+)", rules + dashboard)) {
                 assertThat(prometheus.query("last_over_time(%s[5m])".formatted(series)))
                         .as(series)

@@ -22,8 +22,8 @@ import io.selvedge.acceptance.OverlayNetwork.Node;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.driver.ip.PathRouteDriver;
-import io.selvedge.driver.ip.ProbeNamespace;
-import io.selvedge.driver.nft.BootFilter;
+import io.selvedge.driver.ip.ProbePodNamespace;
+import io.selvedge.driver.nft.BootPacketFilter;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.service.NftServiceTable;
 import io.selvedge.model.IpAddress;
@@ -396,7 +396,8 @@ class OverlayNetnsIT {
         node.route(Map.of(MEMBER, connector));
         node.route(Map.of());
         node.host.exec(
-                "nft -f -", BootFilter.of(node.plan).firstEntry().getValue().resource().script());
+                "nft -f -",
+                BootPacketFilter.of(node.plan).firstEntry().getValue().resource().script());
         assertThat(node.host.exec("nft list set inet selvedge remote4")).contains("10.101.0.0/16");
 
         node.apply(HOST.plan(STANDBY, HOST.standalone()));
@@ -421,7 +422,7 @@ class OverlayNetnsIT {
                         commands,
                         new TreeSet<>(),
                         new TreeSet<>(),
-                        new ProbeNamespace(commands, "none"));
+                        new ProbePodNamespace(commands, "none"));
 
         driver.apply(
                 HostResourceDiff.between(

@@ -12,15 +12,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.driver.ip.PathRouteDriver;
-import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.nft.HostNatRulesDriver;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.NodeAddressNatRules;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
-import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResource;
@@ -240,7 +240,7 @@ final class OverlayNetwork implements AutoCloseable {
                             host.commands(),
                             HostNetworkSettings.sysctls(),
                             new TreeSet<>(),
-                            new ProbeNamespace(host.commands(), "none"));
+                            new ProbePodNamespace(host.commands(), "none"));
             plug("ipsec0", cluster.keys().name());
             plug("ipsec1", "wan");
             var lines =
@@ -250,12 +250,14 @@ final class OverlayNetwork implements AutoCloseable {
                 addFlannel();
                 var view =
                         cluster.joined(members)
-                                .with(cluster.route(STANDBY, HOST, ClusterRoutes.State.DIRECT))
+                                .with(
+                                        cluster.route(
+                                                STANDBY, HOST, RemoteClusterRoutes.State.DIRECT))
                                 .with(
                                         cluster.route(
                                                 CONNECTOR,
                                                 members.getFirst(),
-                                                ClusterRoutes.State.RELAYED));
+                                                RemoteClusterRoutes.State.RELAYED));
                 var routers = new TreeMap<Cidr, HostNetwork.Router>();
                 for (int other : List.of(CONNECTOR, STANDBY)) {
                     routers.put(

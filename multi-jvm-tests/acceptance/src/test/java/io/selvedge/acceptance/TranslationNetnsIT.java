@@ -17,7 +17,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.acceptance.OverlayNetwork.Node;
-import io.selvedge.driver.nft.BootFilter;
+import io.selvedge.driver.nft.BootPacketFilter;
 import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.model.IpAddress;
@@ -392,7 +392,7 @@ class TranslationNetnsIT {
         node.host.exec("ip route add default via 192.0.2.254 dev ipsec1 onlink");
         node.host.exec(
                 "nft -f -",
-                BootFilter.of(connector.plan).firstEntry().getValue().resource().script());
+                BootPacketFilter.of(connector.plan).firstEntry().getValue().resource().script());
 
         assertThat(node.host.exec("nft list ruleset")).doesNotContain("to_exposed");
         for (var address : List.of(edge.see(hostEdge, false), hostEdge.see(edge, false))) {

@@ -133,7 +133,7 @@ record DnsBenchmark(ProgressPrinter progress) implements Benchmark {
         var query =
                 DnsQuery.write(
                         1,
-                        new DnsQuery.Request(
+                        new DnsQuery.QuestionWithFlags(
                                 new DnsQuestion(DomainName.parse(name(last)), DnsType.A),
                                 false,
                                 false),

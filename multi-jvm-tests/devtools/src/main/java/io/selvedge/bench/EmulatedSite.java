@@ -93,7 +93,8 @@ final class EmulatedSite implements AutoCloseable {
         charon.stop();
         var desired = new TreeMap<String, PlannedResource<IpsecResource>>();
         Stream.<IpsecResource>concat(
-                        keys.stream().map(key -> new IpsecResource.OwnKey(key.publicKey())),
+                        keys.stream()
+                                .map(key -> new IpsecResource.LocalPrivateKey(key.publicKey())),
                         connections.stream())
                 .forEach(resource ->
                         desired.put(

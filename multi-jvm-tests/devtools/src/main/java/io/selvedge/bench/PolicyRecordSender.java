@@ -8,16 +8,16 @@ import io.selvedge.lab.LabException;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PodIdentity;
-import io.selvedge.model.PolicyBucket;
-import io.selvedge.model.PolicyIndex;
 import io.selvedge.model.PolicyIntent;
+import io.selvedge.model.PolicySnapshotBucket;
+import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.replication.gossip.SignedDatagram;
-import io.selvedge.replication.policy.PolicyPacker;
+import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.wire.GossipMessage;
 import java.io.IOException;
@@ -65,10 +65,10 @@ final class PolicyRecordSender implements AutoCloseable {
     private final NodeIdentity connector;
     private final DatagramChannel socket;
     private final int controlPort;
-    private final PolicyPacker packer = new PolicyPacker();
+    private final PolicyRecordPacker packer = new PolicyRecordPacker();
     private final Map<String, Subject> subjects = new HashMap<>();
     private final Map<String, Map<String, PodIdentity>> publishedPods = new HashMap<>();
-    private Map<String, PolicyBucket> published = Map.of();
+    private Map<String, PolicySnapshotBucket> published = Map.of();
     private long sequence = FIRST_SEQUENCE;
 
     PolicyRecordSender(Lab lab) throws IOException {
@@ -129,7 +129,7 @@ final class PolicyRecordSender implements AutoCloseable {
             return List.of();
         }
         var node = Objects.requireNonNull(subjects.get(name));
-        return PolicyPacker.nodePods(pods, PolicyRecordSender::fail).stream()
+        return PolicyRecordPacker.nodePods(pods, PolicyRecordSender::fail).stream()
                 .map(part -> sign(part.subject(node), new Scope.OfNode(node), part))
                 .toList();
     }
@@ -145,7 +145,8 @@ final class PolicyRecordSender implements AutoCloseable {
         }
         if (!packed.buckets().equals(published)) {
             var index = packed.index().at(Instant.now().getEpochSecond());
-            records.add(sign(PolicyIndex.subject(cluster), PolicyIndex.SCOPE, index));
+            records.add(
+                    sign(PolicySnapshotIndex.subject(cluster), PolicySnapshotIndex.SCOPE, index));
         }
         published = packed.buckets();
         return records;

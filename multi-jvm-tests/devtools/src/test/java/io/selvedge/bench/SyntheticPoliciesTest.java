@@ -7,16 +7,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.NodePods;
-import io.selvedge.model.PolicyBucket;
 import io.selvedge.model.PolicyIntent;
+import io.selvedge.model.PolicySnapshotBucket;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.policy.AddressSubstitutions;
+import io.selvedge.plan.policy.GatewayAddressSubstitutions;
 import io.selvedge.plan.policy.PodAttachment;
 import io.selvedge.plan.policy.PolicyCompiler;
 import io.selvedge.plan.policy.PolicyInputs;
-import io.selvedge.replication.policy.PolicyPacker;
+import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.policy.TrustedPolicies;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.PolicyCodec;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,7 +64,7 @@ class SyntheticPoliciesTest {
     @Test
     void snapshotIncludesEveryCloudPod() {
         var buckets =
-                new PolicyPacker()
+                new PolicyRecordPacker()
                         .pack(state.intent(), Set.of(SyntheticPolicies.CLOUD_NODE))
                         .buckets();
 
@@ -72,10 +72,10 @@ class SyntheticPoliciesTest {
                 .isEqualTo(5_000 - 100 - 1);
     }
 
-    private static int countPods(PolicyBucket bucket) {
+    private static int countPods(PolicySnapshotBucket bucket) {
         try {
             return PolicyCodec.decode(bucket.data().toArray()).pods().size();
-        } catch (MalformedRecord malformed) {
+        } catch (MalformedRecordException malformed) {
             throw new AssertionError(malformed);
         }
     }
@@ -106,6 +106,6 @@ class SyntheticPoliciesTest {
                 new TrustedPolicies(snapshot, false, Map.of(self, new NodePods(local)), Map.of()),
                 attachments,
                 List.of(),
-                AddressSubstitutions.NONE);
+                GatewayAddressSubstitutions.NONE);
     }
 }

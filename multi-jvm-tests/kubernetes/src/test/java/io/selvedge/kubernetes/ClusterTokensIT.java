@@ -8,11 +8,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
-import io.selvedge.enrollment.ClusterInvitations;
+import io.selvedge.enrollment.ClusterSetInvitations;
 import io.selvedge.enrollment.LoopbackCluster;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.manifest.SampleManifests;
-import io.selvedge.join.ClusterToken;
+import io.selvedge.join.ClusterSetToken;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import java.io.IOException;
@@ -73,7 +73,7 @@ class ClusterTokensIT {
                         .hasMessageContaining("may change only spec.token");
             }
 
-            new ClusterInvitations(beijing.invitationIssuer().enrollment().authority())
+            new ClusterSetInvitations(beijing.invitationIssuer().enrollment().authority())
                     .remove("shanghai");
             shanghai.join().leave();
             var second = awaitToken(text -> !text.isEmpty());
@@ -111,10 +111,10 @@ class ClusterTokensIT {
     }
 
     /** Replaces the address in a token, because the connector's public address does not exist. */
-    private static ClusterToken onLoopback(String text, StandaloneAuthority host)
+    private static ClusterSetToken onLoopback(String text, StandaloneAuthority host)
             throws IOException {
-        var token = ClusterToken.parse(text).invitation();
-        return new ClusterToken(
+        var token = ClusterSetToken.parse(text).invitation();
+        return new ClusterSetToken(
                 host.invitationIssuer()
                         .endpoint()
                         .invitationFor(token.node(), token.expiresAt(), token.secret()));

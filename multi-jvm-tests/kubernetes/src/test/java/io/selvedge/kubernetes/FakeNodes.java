@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * A fake of a cluster's kubelets and of the status that their agent pods report over the fabric. A
  * pod with the image "broken" never starts.
  */
-final class FakeNodes implements Operator.Host {
+final class FakeNodes implements Operator.CloudNode {
 
     private final KubernetesClient admin;
     private final Set<String> unreachable = ConcurrentHashMap.newKeySet();

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.cli.Selvedge;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.join.ClusterToken;
+import io.selvedge.join.ClusterSetToken;
 import io.selvedge.join.Invitation;
 import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import io.selvedge.model.Bytes;
@@ -410,7 +410,7 @@ class InstallCommandsIT {
             var bytes = Bytes.of(new byte[32]);
             var key = RecordPublicKey.ofHex("58" + "66".repeat(31));
             var expiry = Instant.parse("2100-01-01T00:00:00Z");
-            return new ClusterToken(
+            return new ClusterSetToken(
                             new Invitation(
                                     "shanghai",
                                     "hangzhou",

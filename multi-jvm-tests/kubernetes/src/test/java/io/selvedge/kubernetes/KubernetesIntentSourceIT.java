@@ -10,7 +10,7 @@ import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentSource;
-import io.selvedge.intent.kubernetes.ClusterVersionFile;
+import io.selvedge.intent.kubernetes.AcceptedResourceVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.IntentSourceContract;
@@ -136,7 +136,7 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
 
     private IntentSource source(
             KubeApiConnectionConfig access, Supplier<List<DeclaredObject>> stored) {
-        var version = new ClusterVersionFile(state.resolve("version"));
+        var version = new AcceptedResourceVersionFile(state.resolve("version"));
         return new KubernetesIntentSource(
                 access,
                 EnumSet.allOf(IntentKind.class),
@@ -388,7 +388,7 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
                     metadata: { name: 10-244-0-64-26 }
                     spec: { cidr: 10.244.0.64/26, affinity: "host:node0", allocations: [0, null] }
                     """);
-            await().until(() -> last().toString().contains("OfBlock"));
+            await().until(() -> last().toString().contains("OfCalicoBlock"));
         }
     }
 

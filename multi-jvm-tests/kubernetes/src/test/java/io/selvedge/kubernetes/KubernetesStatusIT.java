@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
-import io.selvedge.intent.kubernetes.ClusterVersionFile;
+import io.selvedge.intent.kubernetes.AcceptedResourceVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.SampleManifests;
@@ -156,7 +156,7 @@ class KubernetesStatusIT {
         status =
                 KubeStatusWriter.start(
                         access,
-                        new KubeStatusWriter.Nodes(
+                        new KubeStatusWriter.NodeHealthSource(
                                 _ -> {
                                     polls.incrementAndGet();
                                     return POLL_RESPONSE;
@@ -170,7 +170,7 @@ class KubernetesStatusIT {
                         new ClusterSetStatus.Condition(
                                 false, "AwaitingJoin", "the cluster has not joined"));
         status.updateClusterSet(new ClusterSetStatus(invited, invited));
-        var version = new ClusterVersionFile(state.resolve("version"));
+        var version = new AcceptedResourceVersionFile(state.resolve("version"));
         source =
                 new KubernetesIntentSource(
                         access,

@@ -11,15 +11,15 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.selvedge.intent.IntentKind;
-import io.selvedge.intent.kubernetes.ClusterVersionFile;
+import io.selvedge.intent.kubernetes.AcceptedResourceVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.model.KubeWriteRequest;
 import io.selvedge.kube.model.ManagedResourceKind;
-import io.selvedge.kube.operator.ClusterObjects;
 import io.selvedge.kube.operator.KubeResourceClient;
 import io.selvedge.kube.operator.Operator;
+import io.selvedge.kube.operator.OperatorObjectCache;
 import io.selvedge.kube.setup.NodeCleanup;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,7 +57,7 @@ class OperatorIT {
                     .withConfig(new KubeApiConnectionConfig(kubernetes.kubeconfig()).config())
                     .build();
     private final FakeNodes nodes = new FakeNodes(admin);
-    private final ClusterObjects objects = new ClusterObjects();
+    private final OperatorObjectCache objects = new OperatorObjectCache();
 
     /** The nodes that have had a running pod. */
     private final Set<String> startedNodes = new HashSet<>();
@@ -102,7 +102,7 @@ class OperatorIT {
                         access,
                         IntentKind.withoutServices(),
                         _ -> List.of(),
-                        new ClusterVersionFile(directory.resolve("version")),
+                        new AcceptedResourceVersionFile(directory.resolve("version")),
                         1,
                         objects)) {
             source.start(nodes::onIntent);

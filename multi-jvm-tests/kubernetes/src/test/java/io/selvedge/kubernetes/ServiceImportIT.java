@@ -13,7 +13,7 @@ import io.selvedge.imports.ImportFixture;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.kubernetes.ClusterVersionFile;
+import io.selvedge.intent.kubernetes.AcceptedResourceVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.SampleManifests;
@@ -80,7 +80,7 @@ class ServiceImportIT {
                         access,
                         EnumSet.allOf(IntentKind.class),
                         _ -> List.of(),
-                        new ClusterVersionFile(state.resolve("version")),
+                        new AcceptedResourceVersionFile(state.resolve("version")),
                         0.5,
                         exports);
     }

@@ -13,8 +13,8 @@ import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.OfflineGrantAwaiter;
 import io.selvedge.enrollment.RootKeyDirectory;
 import io.selvedge.membership.AkkaClusterManager;
-import io.selvedge.membership.ClusterSettings;
-import io.selvedge.membership.ClusterTimings;
+import io.selvedge.membership.AkkaClusterSettings;
+import io.selvedge.membership.AkkaClusterTimings;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordSlot;
@@ -75,7 +75,7 @@ final class StandaloneAuthority implements AutoCloseable {
                         .orElseThrow()
                         .open(
                                 settings,
-                                new NodeAuthority.Host(
+                                new NodeAuthority.NodeServices(
                                         identity,
                                         this::view,
                                         () -> null,
@@ -96,22 +96,22 @@ final class StandaloneAuthority implements AutoCloseable {
                                         this::publish));
         var address = IpAddress.parse("127.0.84.1");
         var clusterSettings =
-                new ClusterSettings(
+                new AkkaClusterSettings(
                         address,
                         settings.clusterPort(),
-                        ClusterSettings.CLOUD,
+                        AkkaClusterSettings.CLOUD,
                         identity.grant().roles(),
                         TlsStores.in(settings.enrollment()));
         akkaCluster =
                 AkkaClusterManager.start(
                         clusterSettings,
-                        ClusterTimings.defaults(),
+                        AkkaClusterTimings.defaults(),
                         () -> true,
                         authority.component());
         akkaCluster.update(List.of(address));
         GrantAwaiter grantIssuer =
                 (_, decided) ->
-                        new GrantAwaiter.Published(
+                        new GrantAwaiter.PublishedRecords(
                                 await().atMost(Duration.ofMinutes(1))
                                         .until(() -> List.copyOf(storedRecords.values()), decided),
                                 List.of());

@@ -3,14 +3,14 @@
 package io.selvedge.lab;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.authority.clusterset.TranslationPool;
+import io.selvedge.authority.clusterset.AddressTranslationPool;
 import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.manifest.ManifestException;
 import io.selvedge.intent.manifest.ManifestObject;
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.time.Duration;
@@ -96,10 +96,10 @@ public final class MultiClusterLab {
      * first translated IPv4 prefixes unless a site uses them.
      */
     public ClearTextCounters counters() {
-        var cidrs = new TreeSet<>(List.of(ClusterAdmission.CONTROL_RANGE));
+        var cidrs = new TreeSet<>(List.of(ClusterSetAdmission.CONTROL_RANGE));
         clusters.values().forEach(cluster -> cidrs.addAll(cluster.fabric().protectedCidrs()));
         var topology = topology();
-        var assigned = TranslationPool.DEFAULT.getFirst().block(ASSIGNED_POOL_LENGTH, 0);
+        var assigned = AddressTranslationPool.DEFAULT.getFirst().block(ASSIGNED_POOL_LENGTH, 0);
         if (topology.sites().stream().noneMatch(site -> site.subnet().overlaps(assigned))) {
             cidrs.add(assigned);
         }
@@ -352,7 +352,7 @@ public final class MultiClusterLab {
         clusters.forEach((name, cluster) -> {
             for (var pod : cluster.topology().pods()) {
                 boolean isEdge = cluster.fabric().member(pod.node()).isEdge();
-                var member = isEdge ? pod.node() : ClusterAdmission.CLOUD_MEMBER;
+                var member = isEdge ? pod.node() : ClusterSetAdmission.CLOUD_MEMBER;
                 if (members.contains(name + "." + member)) {
                     pods.add(new Pod(name, pod.name()));
                 }

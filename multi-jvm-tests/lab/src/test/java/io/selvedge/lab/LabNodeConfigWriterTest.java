@@ -5,7 +5,7 @@ package io.selvedge.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.authority.files.AuthorityDirectories;
-import io.selvedge.authority.files.AuthorityDirectories.ClusterSource;
+import io.selvedge.authority.files.AuthorityDirectories.KubernetesSource;
 import io.selvedge.authority.files.AuthoritySettings;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
@@ -41,7 +41,7 @@ class LabNodeConfigWriterTest {
         assertThat(AuthoritySettings.of(load("cloud1", IntentMode.KUBERNETES)).directories())
                 .extracting(AuthorityDirectories::cluster)
                 .isEqualTo(
-                        new ClusterSource(
+                        new KubernetesSource(
                                 new KubeApiConnectionConfig(PATHS.kubeconfig()),
                                 EnumSet.allOf(IntentKind.class),
                                 0.1));

@@ -5,7 +5,7 @@ package io.selvedge.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.trust.View;
 import io.selvedge.sim.check.ClusterSetConditions;
@@ -147,14 +147,14 @@ class ClusterSetSimulationTest {
         var world = start(NAT, PUBLIC, false, new NatReset(READY + 1, 1));
         assertConvergedAt(world, 22_000);
         assertConvergedAt(world, 45_000);
-        assertThat(route(world, FIRST, SECOND)).isEqualTo(ClusterRoutes.State.DIRECT);
+        assertThat(route(world, FIRST, SECOND)).isEqualTo(RemoteClusterRoutes.State.DIRECT);
     }
 
     @Test
     void hostRelaysBetweenTwoMembersWithNat() {
         var world = start(NAT, NAT, false, new GlobalPodsChanged(READY + 1, SECOND_EDGE, true));
         assertConvergedAt(world, 18_000);
-        assertThat(route(world, FIRST, SECOND)).isEqualTo(ClusterRoutes.State.RELAYED);
+        assertThat(route(world, FIRST, SECOND)).isEqualTo(RemoteClusterRoutes.State.RELAYED);
     }
 
     @Test
@@ -169,7 +169,7 @@ class ClusterSetSimulationTest {
                         new AddressChanged(17_000, STANDBY),
                         crash(35_000, SECOND));
         assertConvergedAt(world, 45_000);
-        assertThat(route(world, STANDBY, FIRST)).isEqualTo(ClusterRoutes.State.DIRECT);
+        assertThat(route(world, STANDBY, FIRST)).isEqualTo(RemoteClusterRoutes.State.DIRECT);
     }
 
     @Test
@@ -372,7 +372,8 @@ class ClusterSetSimulationTest {
                         new OverlayPacket(source, destination, OverlayPacket.Kind.POD, 100, null));
     }
 
-    private static ClusterRoutes.State route(SimulatedFabric world, int connector, int remote) {
+    private static RemoteClusterRoutes.State route(
+            SimulatedFabric world, int connector, int remote) {
         var node = world.nodes().get(connector);
         var routes = Objects.requireNonNull(node.replica()).view().clusterRoutes(node.subject());
         return Objects.requireNonNull(routes.clusters().get(world.clusterOf(remote).name()))

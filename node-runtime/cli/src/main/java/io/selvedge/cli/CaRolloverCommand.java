@@ -59,12 +59,14 @@ final class CaRolloverCommand implements Callable<Integer> {
                     out,
                     "would %s the CA rollover, which gives %d nodes new certificates"
                             .formatted(
-                                    rollover.step() == CaRollover.Step.NONE ? "start" : "continue",
+                                    rollover.step() == CaRollover.RolloverStep.NONE
+                                            ? "start"
+                                            : "continue",
                                     granted.size()));
         }
         rollover.start(Instant.now());
         var lastPrinted = "";
-        while (rollover.step() != CaRollover.Step.NONE) {
+        while (rollover.step() != CaRollover.RolloverStep.NONE) {
             var step = rollover.step();
             var pending =
                     granted.stream()
@@ -102,7 +104,7 @@ final class CaRolloverCommand implements Callable<Integer> {
         return ExitCode.DONE.code();
     }
 
-    private static String describe(CaRollover.Step step) {
+    private static String describe(CaRollover.RolloverStep step) {
         return switch (step) {
             case ADD -> "step 1/3: adding the new CA to the CAs that nodes trust";
             case REISSUE -> "step 2/3: issuing node certificates from the new CA";

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.kube.ClusterArguments;
+import io.selvedge.cli.kube.KubeconfigArguments;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,13 +28,13 @@ final class CompletionCandidates {
     static String of(List<String> words) {
         var word = words.isEmpty() ? "" : words.getLast();
         var before = words.subList(0, Math.max(0, words.size() - 1));
-        var given = ClusterArguments.of(before.toArray(String[]::new));
+        var given = KubeconfigArguments.of(before.toArray(String[]::new));
         var typed = new ArrayList<>(given.words());
         if (!typed.isEmpty() && typed.getFirst().equals("help")) {
             typed.removeFirst();
         }
         var root = Selvedge.commandLine(given.cluster().isGiven(), typed.toArray(String[]::new));
-        var command = new ClusterArguments(typed, List.of()).command(root).getCommandSpec();
+        var command = new KubeconfigArguments(typed, List.of()).command(root).getCommandSpec();
         if (before.contains("--")) {
             return COMPLETE_FILES;
         }
@@ -49,7 +49,7 @@ final class CompletionCandidates {
             given.cluster().contextNames().forEach(each -> candidates.put(prefix + each, ""));
         } else if (option != null && option.arity().min() > 0) {
             files = addValues(option, prefix, candidates);
-        } else if (ClusterArguments.NAMES.contains(name)) {
+        } else if (KubeconfigArguments.NAMES.contains(name)) {
             files = name.equals("--kubeconfig");
         } else if (word.startsWith("-")) {
             addOptions(command, candidates);
@@ -76,7 +76,7 @@ final class CompletionCandidates {
     }
 
     private static void addOptions(CommandSpec command, Map<String, String> candidates) {
-        if (command.parent() == null || ClusterOptionsHelp.isForwarded(command)) {
+        if (command.parent() == null || KubernetesOptionsHelp.isForwarded(command)) {
             candidates.put("--kubeconfig", "Kubeconfig file");
             candidates.put("--context", "Kubeconfig context");
             candidates.put("--node", "Run the command in the pod on this node");

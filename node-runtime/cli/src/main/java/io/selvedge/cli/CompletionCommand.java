@@ -55,7 +55,7 @@ final class CompletionCommand implements Runnable {
 
     private static CommandLine withClusterOptions(CommandLine line) {
         var command = line.getCommandSpec();
-        if (command.parent() == null || ClusterOptionsHelp.isForwarded(command)) {
+        if (command.parent() == null || KubernetesOptionsHelp.isForwarded(command)) {
             command.addOption(OptionSpec.builder("--kubeconfig").type(Path.class).build())
                     .addOption(OptionSpec.builder("--context").type(String.class).build());
             if (command.findOption("--node") == null) {

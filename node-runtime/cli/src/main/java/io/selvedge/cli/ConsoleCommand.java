@@ -140,7 +140,7 @@ final class ConsoleCommand implements Callable<Integer> {
             var path = path(link);
             var err = spec.commandLine().getErr();
             try (var forward = pods.portForward(pod, link.port(), local);
-                    var console = new ForwardedConsole(forward.getLocalPort(), path, err)) {
+                    var console = new PortForwardedConsole(forward.getLocalPort(), path, err)) {
                 if (!console.isReachable()) {
                     throw forwardFailure(pod.name());
                 }

@@ -3,15 +3,15 @@
 package io.selvedge.cli;
 
 import io.selvedge.api.HistoryReply;
-import io.selvedge.apply.KindNames;
-import io.selvedge.apply.ObjectStatus;
+import io.selvedge.apply.ManifestObjectStatus;
+import io.selvedge.apply.ObjectKindNames;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.NamespaceOption;
 import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.SlowCommandNotice;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
-import io.selvedge.cli.support.WaitNotice;
 import io.selvedge.cli.support.YamlText;
 import io.selvedge.json.Json;
 import io.selvedge.node.diagnostics.FabricHealth;
@@ -54,7 +54,7 @@ final class DescribeCommand implements Callable<Integer> {
 
     /** The kinds whose problems are found by the health checks of nodes. */
     private static final Set<String> CHECKED_KINDS =
-            Set.of("Node", KindNames.TUNNEL, "Community", "Pod", "Fabric");
+            Set.of("Node", ObjectKindNames.TUNNEL, "Community", "Pod", "Fabric");
 
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
@@ -98,7 +98,8 @@ final class DescribeCommand implements Callable<Integer> {
                                 descriptions.stream().map(DescribeCommand::fields).toList()));
         var err = spec.commandLine().getErr();
         if (descriptions.isEmpty()) {
-            err.println("no %s found".formatted(KindNames.plural(selectors.getFirst().kind())));
+            err.println(
+                    "no %s found".formatted(ObjectKindNames.plural(selectors.getFirst().kind())));
         }
         lister.warnings().forEach(each -> err.println(Terminal.wrap("warning: " + each)));
         err.flush();
@@ -107,7 +108,7 @@ final class DescribeCommand implements Callable<Integer> {
 
     private static List<Description> describeAll(
             ObjectLister lister, List<ObjectSelector> selectors) {
-        try (var _ = WaitNotice.start("waiting for the nodes to respond")) {
+        try (var _ = SlowCommandNotice.start("waiting for the nodes to respond")) {
             var objects = lister.select(selectors);
             if (objects.size() > MAX_OBJECTS) {
                 throw new CommandException(
@@ -143,7 +144,7 @@ final class DescribeCommand implements Callable<Integer> {
     private static List<String> nodes(ListedObject object) {
         return switch (object.kind()) {
             case "Node" -> List.of(object.name());
-            case KindNames.TUNNEL -> List.of(object.name().split(":", -1));
+            case ObjectKindNames.TUNNEL -> List.of(object.name().split(":", -1));
             case "Pod" -> List.of(object.cells().getOrDefault("NODE", ""));
             case "Community" -> object.live().texts("members");
             default -> List.of();
@@ -157,9 +158,10 @@ final class DescribeCommand implements Callable<Integer> {
         problems.add(object.live().text("problem"));
         var declared = object.declared();
         boolean hasError =
-                declared != null && declared.acceptance() != ObjectStatus.Acceptance.ACCEPTED;
+                declared != null
+                        && declared.acceptance() != ManifestObjectStatus.Acceptance.ACCEPTED;
         var subjects =
-                new HashSet<>(List.of(KindNames.plural(object.kind()) + "/" + object.name()));
+                new HashSet<>(List.of(ObjectKindNames.plural(object.kind()) + "/" + object.name()));
         nodes.forEach(node -> subjects.add("nodes/" + node));
         if (hasError && declared != null) {
             subjects.add(declared.file());
@@ -186,7 +188,7 @@ final class DescribeCommand implements Callable<Integer> {
     private static List<HistoryReply.Entry> events(ObjectLister lister, ListedObject object) {
         var kind =
                 switch (object.kind()) {
-                    case "Node", KindNames.TUNNEL, "Service", "Community" ->
+                    case "Node", ObjectKindNames.TUNNEL, "Service", "Community" ->
                             object.kind().toLowerCase(Locale.ROOT);
                     case "Fabric" -> "fabric";
                     case "Cluster" -> "membership";

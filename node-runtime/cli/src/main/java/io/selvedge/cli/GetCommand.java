@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.apply.KindNames;
+import io.selvedge.apply.ObjectKindNames;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.NamespaceOption;
 import io.selvedge.cli.support.Terminal;
@@ -149,7 +149,7 @@ final class GetCommand implements Callable<Integer> {
         return "no %s found%s"
                 .formatted(
                         selectors.size() == 1
-                                ? KindNames.plural(selectors.getFirst().kind())
+                                ? ObjectKindNames.plural(selectors.getFirst().kind())
                                 : "objects",
                         selected == null ? "" : " in the namespace " + selected);
     }

@@ -12,7 +12,7 @@ import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.InvitationState;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.TokenSettings;
-import io.selvedge.join.ClusterToken;
+import io.selvedge.join.ClusterSetToken;
 import io.selvedge.join.Invitation;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
@@ -215,7 +215,7 @@ final class InviteCommand implements Callable<Integer> {
                                     + " to specify where new nodes can reach it")
                             .formatted(self));
         }
-        return hosts.stream().map(host -> ClusterToken.address(host, port)).toList();
+        return hosts.stream().map(host -> ClusterSetToken.address(host, port)).toList();
     }
 
     private static String outcome(String name, @Nullable InvitationState invited) {

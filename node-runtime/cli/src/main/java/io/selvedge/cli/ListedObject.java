@@ -3,10 +3,10 @@
 package io.selvedge.cli;
 
 import io.selvedge.actors.audit.FabricStatus;
-import io.selvedge.apply.KindNames;
-import io.selvedge.apply.ObjectStatus;
-import io.selvedge.cli.support.ClusterTable;
+import io.selvedge.apply.ManifestObjectStatus;
+import io.selvedge.apply.ObjectKindNames;
 import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.cli.support.RemoteClusterTable;
 import io.selvedge.enrollment.NodeInventoryEntry;
 import io.selvedge.json.Json;
 import io.selvedge.model.Role;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param live the current state that the authority reports; has no fields if there is none
  */
 record ListedObject(
-        String kind, String name, @Nullable ObjectStatus declared, JsonFieldReader live) {
+        String kind, String name, @Nullable ManifestObjectStatus declared, JsonFieldReader live) {
     static final JsonFieldReader NONE = new JsonFieldReader(Map.of());
 
     static ListedObject of(NodeInventoryEntry node) {
@@ -40,7 +40,7 @@ record ListedObject(
         fields.put("recordKey", Objects.toString(node.recordKey(), ""));
         fields.put("ikeKeySha256", node.ikeFingerprint());
         return new ListedObject(
-                KindNames.ENROLLMENT, node.name(), null, new JsonFieldReader(fields));
+                ObjectKindNames.ENROLLMENT, node.name(), null, new JsonFieldReader(fields));
     }
 
     /** Returns the name in the form {@code KIND/NAME}, which all commands accept. */
@@ -77,7 +77,7 @@ record ListedObject(
                 cells.put("LAST SEEN", live.time("lastSeen"));
                 cells.put("PROBLEM", live.text("problem"));
             }
-            case KindNames.TUNNEL -> {
+            case ObjectKindNames.TUNNEL -> {
                 cells.put("STATE", live.text("state"));
                 cells.put("SINCE", live.time("since"));
                 cells.put(
@@ -86,7 +86,7 @@ record ListedObject(
                                 Json.fromTree(live.fields(), FabricStatus.Tunnel.class)));
                 cells.put("CAUSE", live.text("cause"));
             }
-            case KindNames.ENROLLMENT -> {
+            case ObjectKindNames.ENROLLMENT -> {
                 cells.put("STATE", live.text("state"));
                 cells.put("ROLES", live.list("roles"));
                 cells.put("ADDRESS", live.text("fabricAddress"));
@@ -106,7 +106,7 @@ record ListedObject(
                 cells.put("PORTS", live.list("ports"));
                 cells.put("PODS", live.text("pods"));
             }
-            case KindNames.SERVICE_IMPORT -> {
+            case ObjectKindNames.SERVICE_IMPORT -> {
                 cells.put("TYPE", live.text("type"));
                 cells.put("ADDRESSES", live.list("ips"));
                 cells.put("PORTS", live.list("ports"));
@@ -143,7 +143,7 @@ record ListedObject(
                         "STATE",
                         live.fields().isEmpty()
                                 ? ""
-                                : ClusterTable.state(
+                                : RemoteClusterTable.state(
                                         Json.fromTree(live.fields(), RemoteClusterReport.class)));
                 cells.put("CIDRS", spec.list("cidrs"));
                 cells.put("SINCE", live.time("since"));

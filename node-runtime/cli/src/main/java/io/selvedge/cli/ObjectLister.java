@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.apply.KindNames;
 import io.selvedge.apply.LocalAuthorityPaths;
-import io.selvedge.apply.ObjectStatus;
+import io.selvedge.apply.ManifestObjectStatus;
+import io.selvedge.apply.ObjectKindNames;
 import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandFailure;
@@ -59,7 +59,7 @@ final class ObjectLister {
     /** Returns all declared objects, without their current state. */
     List<ListedObject> declared() {
         warnAboutRejectedObjects();
-        return ObjectStatus.of(location).stream()
+        return ManifestObjectStatus.of(location).stream()
                 .map(each -> new ListedObject(each.kind(), each.name(), each, ListedObject.NONE))
                 .toList();
     }
@@ -78,7 +78,7 @@ final class ObjectLister {
             }
         }
         var declared =
-                selectors.stream().allMatch(each -> each.kind().equals(KindNames.TUNNEL))
+                selectors.stream().allMatch(each -> each.kind().equals(ObjectKindNames.TUNNEL))
                         ? List.<ListedObject>of()
                         : declared();
         var selected = new LinkedHashMap<String, ListedObject>();
@@ -100,7 +100,7 @@ final class ObjectLister {
     List<ListedObject> tunnels() {
         return queryOrWarn(STATUS_QUERY).fields().isEmpty()
                 ? List.of()
-                : ofKind(KindNames.TUNNEL, List.of());
+                : ofKind(ObjectKindNames.TUNNEL, List.of());
     }
 
     private static Collection<ListedObject> merge(
@@ -111,7 +111,7 @@ final class ObjectLister {
                 .forEach(each -> objects.put(each.name(), each));
         for (var state : live) {
             var name =
-                    kind.equals(KindNames.TUNNEL)
+                    kind.equals(ObjectKindNames.TUNNEL)
                             ? state.text("low") + ":" + state.text("high")
                             : state.text("name");
             var known = objects.get(name);
@@ -123,15 +123,15 @@ final class ObjectLister {
     }
 
     private List<ListedObject> ofKind(String kind, List<ListedObject> declared) {
-        if (kind.equals(KindNames.ENROLLMENT)) {
+        if (kind.equals(ObjectKindNames.ENROLLMENT)) {
             return enrollments();
         }
         var query = queryFor(kind);
         var answer =
                 query == null
                         ? ListedObject.NONE
-                        : kind.equals(KindNames.TUNNEL) ? query(query) : queryOrWarn(query);
-        var live = answer.objects(STATUS_FIELDS.getOrDefault(kind, KindNames.plural(kind)));
+                        : kind.equals(ObjectKindNames.TUNNEL) ? query(query) : queryOrWarn(query);
+        var live = answer.objects(STATUS_FIELDS.getOrDefault(kind, ObjectKindNames.plural(kind)));
         return List.copyOf(merge(kind, declared, live));
     }
 
@@ -149,8 +149,8 @@ final class ObjectLister {
     }
 
     private static @Nullable String queryFor(String kind) {
-        return kind.equals("Pod") || kind.equals(KindNames.SERVICE_IMPORT)
-                ? "GET /v1/" + KindNames.plural(kind)
+        return kind.equals("Pod") || kind.equals(ObjectKindNames.SERVICE_IMPORT)
+                ? "GET /v1/" + ObjectKindNames.plural(kind)
                 : STATUS_FIELDS.containsKey(kind) ? STATUS_QUERY : null;
     }
 

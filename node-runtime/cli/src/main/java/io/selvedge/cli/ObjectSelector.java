@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.apply.KindNames;
+import io.selvedge.apply.ObjectKindNames;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.model.DidYouMean;
@@ -44,7 +44,7 @@ public record ObjectSelector(String kind, @Nullable String namespace, @Nullable 
             if (words.size() == 1) {
                 selectors.add(
                         new ObjectSelector(
-                                kind, KindNames.isNamespaced(kind) ? namespace : null, null));
+                                kind, ObjectKindNames.isNamespaced(kind) ? namespace : null, null));
             }
             words.stream().skip(1).forEach(name -> selectors.add(of(kind, namespace, name)));
         }
@@ -53,7 +53,7 @@ public record ObjectSelector(String kind, @Nullable String namespace, @Nullable 
 
     private static ObjectSelector of(String kind, @Nullable String namespace, String name) {
         var parts = name.split("/", 2);
-        if (!KindNames.isNamespaced(kind)) {
+        if (!ObjectKindNames.isNamespaced(kind)) {
             return new ObjectSelector(kind, null, name);
         }
         if (parts.length == 2 && namespace != null && !namespace.equals(parts[0])) {
@@ -67,11 +67,11 @@ public record ObjectSelector(String kind, @Nullable String namespace, @Nullable 
 
     private static String kind(String typed) {
         // Like kubectl, accept an API group, as in communities.fabedge.io.
-        var kind = KindNames.canonical(typed.split("\\.", 2)[0]);
+        var kind = ObjectKindNames.canonical(typed.split("\\.", 2)[0]);
         if (kind != null) {
             return kind;
         }
-        var similar = DidYouMean.suggestions(typed.toLowerCase(Locale.ROOT), KindNames.all());
+        var similar = DidYouMean.suggestions(typed.toLowerCase(Locale.ROOT), ObjectKindNames.all());
         throw usage(
                 "unknown kind '%s'; %s"
                         .formatted(
@@ -91,11 +91,11 @@ public record ObjectSelector(String kind, @Nullable String namespace, @Nullable 
         if (!kind.equals(otherKind)) {
             return false;
         }
-        if (kind.equals(KindNames.TUNNEL) && name != null) {
+        if (kind.equals(ObjectKindNames.TUNNEL) && name != null) {
             return List.of(fullName.split(":", -1)).containsAll(List.of(name.split(":", -1)));
         }
         // The name of a Community that another cluster shares has the form CLUSTER/NAME.
-        if (!KindNames.isNamespaced(kind) && fullName.equals(name)) {
+        if (!ObjectKindNames.isNamespaced(kind) && fullName.equals(name)) {
             return true;
         }
         return (namespace == null || fullName.startsWith(namespace + "/"))
@@ -120,7 +120,8 @@ public record ObjectSelector(String kind, @Nullable String namespace, @Nullable 
                                 name,
                                 namespace == null ? "" : " in the namespace " + namespace,
                                 similar.isEmpty()
-                                        ? "to list all, run: selvedge get " + KindNames.plural(kind)
+                                        ? "to list all, run: selvedge get "
+                                                + ObjectKindNames.plural(kind)
                                         : DidYouMean.question(similar)));
     }
 }

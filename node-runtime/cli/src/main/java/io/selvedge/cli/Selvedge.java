@@ -92,7 +92,7 @@ public final class Selvedge {
         } else if (args.length > 0 && args[0].equals(CompletionCandidates.COMMAND)) {
             System.out.print(CompletionCandidates.of(List.of(args).subList(1, args.length)));
         } else if (selectsCluster(args)) {
-            NodeMain.exit(ClusterRouter.execute(args));
+            NodeMain.exit(KubernetesCommandRouter.execute(args));
         } else {
             NodeMain.run(args, Selvedge::commandLine);
         }
@@ -158,7 +158,7 @@ public final class Selvedge {
                                 ? extra.factory().apply(name)
                                 : createCommand(name);
         var line = NodeMain.commandLine(new LazySubcommands(names, factory), args);
-        ClusterOptionsHelp.install(line);
+        KubernetesOptionsHelp.install(line);
         line.getCommandSpec()
                 .usageMessage()
                 .footer("  selvedge status", "  selvedge doctor", "  selvedge help apply");
@@ -181,7 +181,7 @@ public final class Selvedge {
             case "apply" -> new AbstractRolloutCommand.Apply();
             case "authority" -> new AuthorityCommand();
             case "clean-nodes" -> new CleanNodesCommand();
-            case "cluster" -> new ClusterCommand();
+            case "cluster" -> new ClusterSetCommand();
             case "man" -> new ManPageCommand();
             case "migrate" -> new MigrateCommand();
             case "completion" -> new CompletionCommand();
@@ -212,7 +212,7 @@ public final class Selvedge {
             case "backup" -> new PodBackupCommand.Backup();
             case "restore" -> new PodBackupCommand.Restore();
             case "rollout" -> new PodRolloutCommand();
-            case "support-bundle" -> new FabricBundleCommand();
+            case "support-bundle" -> new FabricSupportBundleCommand();
             default -> throw LazySubcommands.unknown(name);
         };
     }

@@ -5,15 +5,15 @@ package io.selvedge.cli;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.FabricTopology;
 import io.selvedge.api.StatusReply;
-import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.HealthWaitOptions;
 import io.selvedge.cli.support.PolicyStatusTable;
+import io.selvedge.cli.support.RemoteClusterTable;
+import io.selvedge.cli.support.SlowCommandNotice;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
-import io.selvedge.cli.support.WaitNotice;
 import io.selvedge.json.Json;
 import io.selvedge.model.EnumNames;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
@@ -104,7 +104,7 @@ final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
         if (runningChecks.isDone()) {
             return runningChecks.join();
         }
-        try (var _ = WaitNotice.start("waiting for the nodes to respond")) {
+        try (var _ = SlowCommandNotice.start("waiting for the nodes to respond")) {
             return runningChecks.join();
         }
     }
@@ -214,7 +214,7 @@ final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
         unlisted.values().stream()
                 .filter(each -> !each.responded())
                 .forEach(each -> problems.append("! %s\n".formatted(each.queryFailure())));
-        var clusters = new ClusterTable(status.clusters());
+        var clusters = new RemoteClusterTable(status.clusters());
         var policies = new LinkedHashMap<String, PolicySummary>();
         for (var node : health.values()) {
             if (node.networkPolicy() != null) {

@@ -4,7 +4,7 @@ package io.selvedge.cli;
 
 import io.selvedge.actors.audit.FabricTopology;
 import io.selvedge.api.TopologyReply;
-import io.selvedge.cli.support.ClusterTable;
+import io.selvedge.cli.support.RemoteClusterTable;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.explain.RemoteClusterStatus;
@@ -187,7 +187,7 @@ final class TopologyCommand extends PointInTimeQueryCommand<TopologyReply> {
                     Objects.toString(link.cause(), ""));
         }
 
-        var clusters = new ClusterTable(topology.clusters());
+        var clusters = new RemoteClusterTable(topology.clusters());
         return Stream.of(sites, unhealthyNodes(nodes(topology)), links)
                         .map(TextTable::toCompactString)
                         .filter(table -> !table.isEmpty())

@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.InMemoryAuthority;
-import io.selvedge.actors.authority.IntentRouter;
+import io.selvedge.actors.authority.IntentCommandRouter;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.fabric.FabricMemberIndex;
 import io.selvedge.actors.node.NodeEvent;
-import io.selvedge.authority.clusterset.JoinedHost;
+import io.selvedge.authority.clusterset.JoinedHostCluster;
 import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.authority.files.OfflineRootKey;
 import io.selvedge.authority.files.RegistrationStore;
@@ -93,7 +93,7 @@ class AuthorityCommandTest {
         rebuild("first", "connector");
         assertThat(output.toString()).contains("3 nodes", "epoch 2");
         var joined =
-                new JoinedHost(
+                new JoinedHostCluster(
                         "wuhan",
                         root.recordKey(),
                         Collections.nCopies(100, published.getFirst()),
@@ -132,7 +132,7 @@ class AuthorityCommandTest {
                                 new RecordVersion(1, 1_000),
                                 Revocation.ofNode(
                                         key,
-                                        new Revocation.Holder(
+                                        new Revocation.KeyOwner(
                                                 new Subject(CLUSTER, "uid-3"),
                                                 "edge3",
                                                 IpAddress.parse("100.64.200.3")))));
@@ -349,7 +349,7 @@ class AuthorityCommandTest {
                         ConnectorPorts.DEFAULT,
                         FabricDns.DEFAULT);
         var router =
-                new IntentRouter(
+                new IntentCommandRouter(
                         new Intent(
                                 fabric,
                                 desiredNodes,

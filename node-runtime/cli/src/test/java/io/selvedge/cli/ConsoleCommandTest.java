@@ -65,7 +65,8 @@ class ConsoleCommandTest {
                 });
         server.start();
         int port = server.getAddress().getPort();
-        try (var console = new ForwardedConsole(port, "/login?token=abc", new PrintWriter(err))) {
+        try (var console =
+                new PortForwardedConsole(port, "/login?token=abc", new PrintWriter(err))) {
             var page = console.writeRedirectPage(directory);
 
             assertThat(page)
@@ -80,7 +81,7 @@ class ConsoleCommandTest {
         assertThat(directory).isEmptyDirectory();
         assertThat(err.toString()).isEmpty();
 
-        new ForwardedConsole(port, "/login?token=abc", new PrintWriter(err)).close();
+        new PortForwardedConsole(port, "/login?token=abc", new PrintWriter(err)).close();
         assertThat(err.toString()).contains("failed to end the console's session");
     }
 

@@ -73,13 +73,13 @@ class GeneratedSchemasTest {
         "edge, service, node.diagnostics.ServiceReply",
         "edge, status, node.diagnostics.NodeStatus",
         "edge, version, cli.node.VersionCommand$Output",
-        "cli, cluster-membership, cli.ClusterSubcommand$Output",
-        "cli, cluster-token, cli.ClusterInviteCommand$Output",
+        "cli, cluster-membership, cli.ClusterSetSubcommand$Output",
+        "cli, cluster-token, cli.ClusterSetInviteCommand$Output",
         "cli, connectivity, cli.connectivity.ConnectivityReport$Output",
         "cli, console, console.ConsoleLink",
         "cli, diff, cli.DiffOutput",
         "cli, migration, kube.setup.MigrationReport",
-        "cli, clusters, cli.ClusterListCommand$Output"
+        "cli, clusters, cli.ClusterSetListCommand$Output"
     })
     void schemaMatchesRecord(String module, String name, String record) throws Exception {
         var file = name + ".schema.json";

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.LocalEntityClient;
+import io.selvedge.actors.persistence.CloudNodeCountCheck;
 import io.selvedge.actors.persistence.Journal;
-import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.authority.files.AuthoritySettings;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.authority.files.RegistrationStore;
@@ -164,13 +164,13 @@ final class RunbookFabric implements AutoCloseable {
         var intent = ((IntentResult.Loaded) read).intent();
         var keys = new RegistrationStore(directories.registrations()).read().byNode();
         var cluster = intent.fabric().cluster();
-        var modeCheck = new JournalModeCheck(cluster, name, new TreeSet<>(List.of(name)));
+        var modeCheck = new CloudNodeCountCheck(cluster, name, new TreeSet<>(List.of(name)));
         try (var journal = Journal.open(settings.journal(), modeCheck);
                 var entities = new LocalEntityClient(journal, new EntityFactory(cluster, signer))) {
             var reconciler = new IntentReconciler(entities, cluster, random);
             reconciler.recoverRecords(running.node.records().recordsOf(signer.key()));
             reconciler.reconcile(new IntentReconciler.DesiredState(intent, keys, new TreeSet<>()));
-            var published = new ReplicaInput.Published(reconciler.published());
+            var published = new ReplicaInput.RecordsPublished(reconciler.published());
             store(running, running.node.on(published, now(), random));
         }
         gossip();

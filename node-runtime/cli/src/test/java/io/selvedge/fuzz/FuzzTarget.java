@@ -40,7 +40,7 @@ import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.socket.LineServer;
 import io.selvedge.wire.GossipCodec;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.ReportCodec;
 import io.selvedge.wire.ReportMessageCodec;
 import java.io.ByteArrayInputStream;
@@ -61,11 +61,11 @@ import java.util.TreeMap;
  * reject an input.
  */
 enum FuzzTarget {
-    RECORD(in -> SignedRecord.parse(Bytes.of(in)).decode(), MalformedRecord.class),
-    GOSSIP(in -> GossipCodec.decode(Bytes.of(in)), MalformedRecord.class),
-    DATAGRAM(in -> GossipCodec.decodeDatagram(Bytes.of(in)), MalformedRecord.class),
-    REPORT(in -> ReportCodec.decode(Bytes.of(in)), MalformedRecord.class),
-    REPORT_MESSAGE(in -> ReportMessageCodec.decode(Bytes.of(in)), MalformedRecord.class),
+    RECORD(in -> SignedRecord.parse(Bytes.of(in)).decode(), MalformedRecordException.class),
+    GOSSIP(in -> GossipCodec.decode(Bytes.of(in)), MalformedRecordException.class),
+    DATAGRAM(in -> GossipCodec.decodeDatagram(Bytes.of(in)), MalformedRecordException.class),
+    REPORT(in -> ReportCodec.decode(Bytes.of(in)), MalformedRecordException.class),
+    REPORT_MESSAGE(in -> ReportMessageCodec.decode(Bytes.of(in)), MalformedRecordException.class),
     LAN(in -> Fixtures.receiveLanAnnouncement(Bytes.of(in)), NeverThrown.class),
     STUN(PathParsers::stun, NeverThrown.class),
     IKE_STREAM(PathParsers::stream, IOException.class),

@@ -4,21 +4,21 @@ package io.selvedge.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.selvedge.actors.audit.AuditExpired;
+import io.selvedge.actors.audit.AuditExpiredException;
 import io.selvedge.actors.audit.AuditTrail;
 import io.selvedge.actors.audit.AuditTrail.HistoryResult;
-import io.selvedge.actors.audit.AuditUnavailable;
+import io.selvedge.actors.audit.AuditUnavailableException;
 import io.selvedge.actors.audit.FabricStatus;
-import io.selvedge.actors.audit.NamedHistory;
+import io.selvedge.actors.audit.NodeNameHistoryQuery;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.json.Json;
 import io.selvedge.model.DidYouMean;
 import io.selvedge.model.EnumNames;
 import io.selvedge.node.diagnostics.ApiResponse;
-import io.selvedge.node.diagnostics.ClustersReply;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Clusters;
 import io.selvedge.node.diagnostics.RemoteClusterReport;
+import io.selvedge.node.diagnostics.RemoteClustersReply;
 import io.selvedge.node.diagnostics.RequestUri;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -136,9 +136,9 @@ public final class AuditApi {
             };
         } catch (IllegalArgumentException invalid) {
             return ApiResponse.problem(400, invalid.getMessage());
-        } catch (AuditExpired expired) {
+        } catch (AuditExpiredException expired) {
             return ApiResponse.problem(404, expired.getMessage());
-        } catch (AuditUnavailable unavailable) {
+        } catch (AuditUnavailableException unavailable) {
             return ApiResponse.problem(503, unavailable.getMessage());
         }
     }
@@ -146,7 +146,7 @@ public final class AuditApi {
     /** Returns the current state of the remote clusters, or none for a request about the past. */
     private List<RemoteClusterReport> clusters(RequestUri request) {
         return request.text("at") == null
-                ? Json.fromTree(runDiagnostic(new Clusters()).body(), ClustersReply.class)
+                ? Json.fromTree(runDiagnostic(new Clusters()).body(), RemoteClustersReply.class)
                         .clusters()
                 : List.of();
     }
@@ -198,7 +198,7 @@ public final class AuditApi {
                         request.number("after", 0),
                         Math.clamp(request.number("limit", DEFAULT_LIMIT), 0, Integer.MAX_VALUE),
                         request.flag("notes", true));
-        var history = new NamedHistory(trail);
+        var history = new NodeNameHistoryQuery(trail);
         var found = history.query(query);
         return switch (found.result()) {
             case HistoryResult.Entries entries ->

@@ -15,7 +15,7 @@ import akka.japi.function.Function;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.json.Json;
-import io.selvedge.membership.ClusterComponent;
+import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.diagnostics.ApiResponse;
@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * authenticate with a certificate issued by the fabric's CA. The server runs as a component of the
  * Akka cluster and stops with its actor system.
  */
-public final class AuthorityApi implements ClusterComponent {
+public final class AuthorityApi implements AkkaClusterComponent {
     private static final Logger LOG = LoggerFactory.getLogger(AuthorityApi.class);
     private static final Duration RETRY_DELAY = Duration.ofSeconds(5);
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(1);

@@ -93,12 +93,12 @@ public record ProposedChange(
         DeclaredObjects before;
         DeclaredObjects after;
         if (location.directories().cluster() != null) {
-            var stored = new StoredClusterObjects(effective.accepted());
+            var stored = new AcceptedKubernetesObjects(effective.accepted());
             before = stored.with(ManifestChange.NONE);
             after = remove == null ? stored.with(change) : without(before, remove);
         } else if (remove == null) {
             return of(location, change);
-        } else if (KindNames.canonical(remove.split("/", 2)[0]) == null) {
+        } else if (ObjectKindNames.canonical(remove.split("/", 2)[0]) == null) {
             return of(location, null, remove);
         } else {
             name = location.manifests().name();
@@ -116,7 +116,7 @@ public record ProposedChange(
     /** Returns the objects without the one that is given as {@code KIND/NAME}. */
     private static DeclaredObjects without(DeclaredObjects objects, String target) {
         var parts = target.split("/", 2);
-        var kind = KindNames.canonical(parts[0]);
+        var kind = ObjectKindNames.canonical(parts[0]);
         if (kind != null && objects instanceof DeclaredObjects.Snapshot(var all, var rejections)) {
             var key = DeclaredObject.key(kind, parts[parts.length - 1]);
             var rest = all.stream().filter(each -> !each.key().equals(key)).toList();

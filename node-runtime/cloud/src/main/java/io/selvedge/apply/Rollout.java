@@ -235,7 +235,7 @@ public final class Rollout {
     }
 
     /** A query to the cloud node. */
-    private interface Query {
+    private interface CloudNodeQuery {
         JsonFieldReader ask() throws IOException;
     }
 
@@ -243,7 +243,7 @@ public final class Rollout {
      * Queries the cloud node, and returns an empty response if the query fails. The caller then
      * continues to poll, because the node may only be busy applying the change.
      */
-    private static JsonFieldReader ask(Query query) {
+    private static JsonFieldReader ask(CloudNodeQuery query) {
         try {
             return query.ask();
         } catch (IOException | CommandException unreachable) {

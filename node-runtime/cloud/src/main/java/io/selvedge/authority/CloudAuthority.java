@@ -5,14 +5,14 @@ package io.selvedge.authority;
 import io.selvedge.actors.audit.AuditProjections;
 import io.selvedge.actors.audit.AuditRetention;
 import io.selvedge.actors.audit.FabricStatus;
-import io.selvedge.actors.audit.JdbcAuditReplay;
+import io.selvedge.actors.audit.JdbcAuditStatusReader;
 import io.selvedge.actors.audit.JdbcAuditTrail;
-import io.selvedge.actors.audit.JournalPruning;
+import io.selvedge.actors.audit.JournalPruningScheduler;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.ShardedEntities;
+import io.selvedge.actors.persistence.CloudNodeCountCheck;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalException;
-import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.api.AuditApi;
 import io.selvedge.api.AuthorityApi;
@@ -21,14 +21,14 @@ import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.bootstrap.AkkaClusterBootstrap;
 import io.selvedge.bootstrap.CloudNodeDiscoverySources;
+import io.selvedge.console.ConsoleDataSources;
 import io.selvedge.console.ConsoleServer;
-import io.selvedge.console.ConsoleSources;
 import io.selvedge.imports.DerivedServiceAllocator;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.kube.control.LoopClock;
 import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.kube.status.KubeStatusWriter;
-import io.selvedge.membership.ClusterComponent;
+import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.membership.ReloadingTlsContext;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Intent;
@@ -73,7 +73,7 @@ public final class CloudAuthority implements NodeAuthority {
 
     private final Journal journal;
     private final ShardedEntities entities;
-    private final ClusterComponent component;
+    private final AkkaClusterComponent component;
     private final AuditApi audit;
     private final ConsoleServer console;
     private final @Nullable IntentController controller;
@@ -82,7 +82,7 @@ public final class CloudAuthority implements NodeAuthority {
     private CloudAuthority(
             Journal journal,
             ShardedEntities entities,
-            ClusterComponent component,
+            AkkaClusterComponent component,
             AuditApi audit,
             ConsoleServer console,
             @Nullable IntentController controller) {
@@ -109,7 +109,7 @@ public final class CloudAuthority implements NodeAuthority {
             SortedSet<String> cloudNodes,
             Path key,
             JournalSettings journal,
-            Api api,
+            ApiParameters api,
             @Nullable AuthorityDirectories directories,
             CloudNodeDiscoverySources peers,
             AuditRetention retention) {}
@@ -123,7 +123,7 @@ public final class CloudAuthority implements NodeAuthority {
      *     must be thread-safe
      * @param diagnostics handles diagnostic queries, as described in {@link AuditApi}
      */
-    public record Api(
+    public record ApiParameters(
             IpAddress address,
             int port,
             TlsStores stores,
@@ -140,7 +140,7 @@ public final class CloudAuthority implements NodeAuthority {
      */
     public static CloudAuthority open(
             Parameters parameters,
-            ClusterSetRecords records,
+            ClusterSetRecordLookup records,
             Consumer<List<SignedRecord>> publish,
             ObjectListener objects)
             throws IOException {
@@ -150,7 +150,7 @@ public final class CloudAuthority implements NodeAuthority {
                         "copy the authority's signing key to this path on every cloud node");
         var cores = new EntityFactory(parameters.cluster(), signer);
         var modeCheck =
-                new JournalModeCheck(
+                new CloudNodeCountCheck(
                         parameters.cluster(), parameters.node(), parameters.cloudNodes());
         var api = parameters.api();
         var tls = new ReloadingTlsContext(api.stores());
@@ -161,7 +161,8 @@ public final class CloudAuthority implements NodeAuthority {
             var entities = new ShardedEntities(journal, cores, batcher::add);
             var progress = new AtomicReference<>(IntentController.Progress.NONE);
             var pruning =
-                    new JournalPruning(journal, parameters.retention(), InstantSource.system());
+                    new JournalPruningScheduler(
+                            journal, parameters.retention(), InstantSource.system());
             Supplier<LiveFabricStatus> live =
                     () -> liveStatus(api.lastSeen().get(), progress.get(), pruning);
             var trail = new JdbcAuditTrail(journal.reads());
@@ -196,7 +197,7 @@ public final class CloudAuthority implements NodeAuthority {
                     entities.sharding()
                             .and(
                                     controller == null
-                                            ? ClusterComponent.NONE
+                                            ? AkkaClusterComponent.NONE
                                             : controller.retryOnStart())
                             .and(
                                     new AuditProjections(
@@ -213,10 +214,10 @@ public final class CloudAuthority implements NodeAuthority {
             }
             var console =
                     new ConsoleServer(
-                            new ConsoleSources(
+                            new ConsoleDataSources(
                                     parameters.cluster(),
                                     parameters.node(),
-                                    new JdbcAuditReplay(journal.reads()),
+                                    new JdbcAuditStatusReader(journal.reads()),
                                     live,
                                     audit::line,
                                     api.diagnostics(),
@@ -230,7 +231,7 @@ public final class CloudAuthority implements NodeAuthority {
     }
 
     /** Creates the component that serves the audit API and the Akka cluster bootstrap endpoint. */
-    private static ClusterComponent createEndpoints(
+    private static AkkaClusterComponent createEndpoints(
             Parameters parameters, ReloadingTlsContext tls, AuditApi audit, Journal journal) {
         var api = parameters.api();
         var bootstrap =
@@ -253,13 +254,13 @@ public final class CloudAuthority implements NodeAuthority {
      * Returns null otherwise.
      */
     private static @Nullable KubeStatusWriter status(
-            AuthorityDirectories directories, Api api, JdbcAuditTrail trail) {
+            AuthorityDirectories directories, ApiParameters api, JdbcAuditTrail trail) {
         var cluster = directories.cluster();
         return cluster == null
                 ? null
                 : KubeStatusWriter.start(
                         cluster.access(),
-                        new KubeStatusWriter.Nodes(
+                        new KubeStatusWriter.NodeHealthSource(
                                 api.diagnostics(), api.lastSeen(), trail::healthVersion),
                         LoopClock.SYSTEM);
     }
@@ -290,7 +291,7 @@ public final class CloudAuthority implements NodeAuthority {
     private static LiveFabricStatus liveStatus(
             Map<String, Instant> lastSeen,
             IntentController.Progress progress,
-            JournalPruning pruning) {
+            JournalPruningScheduler pruning) {
         var problems = Stream.concat(progress.problems().stream(), pruning.problems().stream());
         return new LiveFabricStatus(lastSeen, problems.toList(), progress.manifestHash());
     }
@@ -308,7 +309,7 @@ public final class CloudAuthority implements NodeAuthority {
     }
 
     @Override
-    public ClusterComponent component() {
+    public AkkaClusterComponent component() {
         return component;
     }
 

@@ -6,19 +6,19 @@ import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.authority.clusterset.ClusterSetAssembler;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.authority.clusterset.ClusterSetTransitions;
-import io.selvedge.authority.clusterset.JoinedHost;
-import io.selvedge.authority.clusterset.StoredClusterSetRecords;
+import io.selvedge.authority.clusterset.JoinedHostCluster;
+import io.selvedge.authority.clusterset.StoredClusterSetRecordCheck;
 import io.selvedge.authority.files.ClusterSetStore;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.Intent;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Problem;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecords;
 import io.selvedge.replication.trust.ClusterSetView;
 import io.selvedge.replication.trust.TrustedAuthorities;
-import io.selvedge.replication.trust.TrustedCluster;
+import io.selvedge.replication.trust.TrustedMemberCluster;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.time.Duration;
@@ -50,7 +50,7 @@ final class ClusterSetController {
 
     private final ClusterSetStore store;
     private final IntentReconciler reconciler;
-    private final ClusterSetRecords records;
+    private final ClusterSetRecordLookup records;
     private final Consumer<List<SignedRecord>> publish;
 
     /** The parts of the view on which the last plan depends; empty for a standalone fabric. */
@@ -66,7 +66,7 @@ final class ClusterSetController {
     ClusterSetController(
             ClusterSetStore store,
             IntentReconciler reconciler,
-            ClusterSetRecords records,
+            ClusterSetRecordLookup records,
             Consumer<List<SignedRecord>> publish) {
         this.store = store;
         this.reconciler = reconciler;
@@ -133,7 +133,7 @@ final class ClusterSetController {
                         now -> ClusterSetTransitions.nextState(intent, now, view, isAbsent));
         var missing =
                 state.remoteRecords().stream()
-                        .filter(record -> !StoredClusterSetRecords.isStored(record, view))
+                        .filter(record -> !StoredClusterSetRecordCheck.isStored(record, view))
                         .toList();
         if (!missing.isEmpty()) {
             publish.accept(missing);
@@ -171,7 +171,8 @@ final class ClusterSetController {
         boolean restored = store.isRestored();
         boolean all = restored || !comparedWithJournal;
         var expected =
-                state.recovered(self, StoredClusterSetRecords.ownRecords(view), false).members();
+                state.recovered(self, StoredClusterSetRecordCheck.ownRecords(view), false)
+                        .members();
         Predicate<String> mayDiffer =
                 id -> {
                     var member = state.members().get(id);
@@ -206,9 +207,9 @@ final class ClusterSetController {
         if (!versions.equals(savedHostRecords)) {
             var needed =
                     Set.of(
-                            ClusterProfile.subject(host.name()),
-                            ClusterAdmission.subject(host.name(), host.name()),
-                            ClusterAdmission.subject(host.name(), own.name()));
+                            MemberClusterProfile.subject(host.name()),
+                            ClusterSetAdmission.subject(host.name(), host.name()),
+                            ClusterSetAdmission.subject(host.name(), own.name()));
             var current = records.hostRecords();
             update(
                     state,
@@ -222,7 +223,7 @@ final class ClusterSetController {
                                         .filter(record ->
                                                 needed.contains(record.header().subject()));
                         return now.with(
-                                new JoinedHost(
+                                new JoinedHostCluster(
                                         joined.name(),
                                         joined.root(),
                                         SignedRecords.newest(all.toList()),
@@ -247,7 +248,7 @@ final class ClusterSetController {
                     || !cluster.admission().root().equals(member.root())
                     || (saved != null
                             && (isCurrent(cluster, saved)
-                                    || !StoredClusterSetRecords.isReflected(saved, view)))) {
+                                    || !StoredClusterSetRecordCheck.isReflected(saved, view)))) {
                 continue;
             }
             for (var profile : records.profiles(cluster)) {
@@ -263,9 +264,9 @@ final class ClusterSetController {
         }
     }
 
-    private static boolean isCurrent(TrustedCluster cluster, SignedRecord record) {
+    private static boolean isCurrent(TrustedMemberCluster cluster, SignedRecord record) {
         return record.decode().map(DecodedRecord::payload).orElse(null)
-                        instanceof ClusterProfile profile
+                        instanceof MemberClusterProfile profile
                 && !profile.left()
                 && cluster.authorities().contains(record.header().writer())
                 && profile.connectors().equals(cluster.connectors());

@@ -26,7 +26,7 @@ public record EntityReportSink(EntityClient entities, InstantSource clock) imple
     public CompletionStage<ReportAck> submit(Subject node, ReportMessage.FromNode message) {
         var command =
                 switch (message) {
-                    case ReportMessage.Hello hello ->
+                    case ReportMessage.OpenEpoch hello ->
                             new NodeCommand.OpenReportEpoch(hello, clock.instant());
                     case ReportMessage.Batch batch ->
                             new NodeCommand.AcceptReports(batch, clock.instant());

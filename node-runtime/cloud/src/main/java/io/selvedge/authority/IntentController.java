@@ -18,7 +18,7 @@ import io.selvedge.intent.directory.DirectoryWatcher;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.kube.status.KubeStatusWriter;
-import io.selvedge.membership.ClusterComponent;
+import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.IntentSourceState;
@@ -49,9 +49,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Runs whenever an input changes, and every minute in order to resend lost commands and resolve
  * host names again. Each run takes the intent from the {@link IntentLoader}, runs a {@link
- * JournalLossCheck}, completes the intent with the {@link ServiceIntentAdjuster} and the {@link
- * ClusterSetController}, sends it to the entities, and then runs the {@link PolicyPublisher}. The
- * work is done on a dedicated thread, which may block.
+ * JournalLossCheck}, completes the intent with the {@link DerivedServiceIntentAdjuster} and the
+ * {@link ClusterSetController}, sends it to the entities, and then runs the {@link
+ * PolicyPublisher}. The work is done on a dedicated thread, which may block.
  */
 final class IntentController implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(IntentController.class);
@@ -76,7 +76,7 @@ final class IntentController implements AutoCloseable {
     private final RegistrationStore registrations;
     private final ClusterSetController clusterSet;
     private final IntentLoader loader;
-    private final ServiceIntentAdjuster services;
+    private final DerivedServiceIntentAdjuster services;
     private final PolicyPublisher policies;
     private final Consumer<Progress> listener;
     private final @Nullable KubeStatusWriter status;
@@ -118,7 +118,7 @@ final class IntentController implements AutoCloseable {
             AuthorityDirectories directories,
             EntityFactory cores,
             EntityClient entities,
-            ClusterSetRecords records,
+            ClusterSetRecordLookup records,
             Consumer<List<SignedRecord>> publish,
             @Nullable KubeStatusWriter status,
             ObjectListener objects,
@@ -132,7 +132,7 @@ final class IntentController implements AutoCloseable {
                 new ClusterSetController(directories.clusterSet(), reconciler, records, publish);
         this.policies = new PolicyPublisher(reconciler, lossCheck, this::uptimeMillis);
         this.services =
-                new ServiceIntentAdjuster(
+                new DerivedServiceIntentAdjuster(
                         lossCheck, directories.cluster() == null, this::uptimeMillis);
         this.loader =
                 new IntentLoader(
@@ -159,7 +159,7 @@ final class IntentController implements AutoCloseable {
             AuthorityDirectories directories,
             EntityFactory cores,
             EntityClient entities,
-            ClusterSetRecords records,
+            ClusterSetRecordLookup records,
             Consumer<List<SignedRecord>> publish,
             @Nullable KubeStatusWriter status,
             ObjectListener objects,
@@ -227,8 +227,8 @@ final class IntentController implements AutoCloseable {
      * Returns a component that ends the delay after a failed reconciliation when it starts. It must
      * start after the entities, whose absence may have caused the failure.
      */
-    ClusterComponent retryOnStart() {
-        return new ClusterComponent() {
+    AkkaClusterComponent retryOnStart() {
+        return new AkkaClusterComponent() {
             @Override
             public void startOn(ActorSystem<?> system) {
                 wakeUps.release();

@@ -2,20 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import io.selvedge.authority.clusterset.RemoteRangeCheck;
+import io.selvedge.authority.clusterset.RemoteClusterOverlapCheck;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.ImmutableFields;
+import io.selvedge.intent.ImmutableFabricFieldCheck;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSource;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.ManifestErrorSummary;
 import io.selvedge.intent.ReservedCidrs;
-import io.selvedge.intent.UnknownNodeIndex;
+import io.selvedge.intent.UnknownReadinessNodeIndex;
 import io.selvedge.intent.directory.DirectoryIntentSource;
-import io.selvedge.intent.kubernetes.ClusterVersionFile;
+import io.selvedge.intent.kubernetes.AcceptedResourceVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
@@ -45,14 +45,14 @@ final class IntentLoader implements AutoCloseable {
     private final EffectiveIntentBuilder effectiveIntent;
     private final IntentSource source;
     private final String sourceName;
-    private final UnknownNodeIndex unknownNodeIndex = new UnknownNodeIndex();
+    private final UnknownReadinessNodeIndex unknownNodeIndex = new UnknownReadinessNodeIndex();
     private volatile @Nullable DeclaredObjects declared;
 
     /** The last snapshot of the source, until it has been assembled into an intent. */
     private final AtomicReference<DeclaredObjects.@Nullable Snapshot> unprocessed =
             new AtomicReference<>();
 
-    private @Nullable Reading lastReading;
+    private @Nullable LoadedSnapshot lastReading;
     private volatile @Nullable Intent intent;
     private LastGoodObjects accepted = LastGoodObjects.EMPTY;
 
@@ -64,7 +64,7 @@ final class IntentLoader implements AutoCloseable {
     private ReservedCidrs reservedCidrs = new ReservedCidrs(LastGoodObjects.EMPTY);
 
     /** A snapshot of the source and the result of assembling it. */
-    record Reading(DeclaredObjects.Snapshot declared, IntentResult result) {}
+    record LoadedSnapshot(DeclaredObjects.Snapshot declared, IntentResult result) {}
 
     /**
      * Reads the stored objects, but not yet the source.
@@ -90,7 +90,7 @@ final class IntentLoader implements AutoCloseable {
             this.source = new DirectoryIntentSource(directories.intent());
             this.sourceName = String.valueOf(directories.intent().getFileName());
         } else {
-            var versionFile = new ClusterVersionFile(directories.clusterVersion());
+            var versionFile = new AcceptedResourceVersionFile(directories.clusterVersion());
             if (effectiveIntent.hasDamagedFile()) {
                 versionFile.forgetPolicyVersions();
             }
@@ -156,10 +156,10 @@ final class IntentLoader implements AutoCloseable {
     }
 
     private IntentResult read(DeclaredObjects.Snapshot whole) throws IOException {
-        var immutableFields = new ImmutableFields(cluster, lossCheck.fabricCidr());
+        var immutableFields = new ImmutableFabricFieldCheck(cluster, lossCheck.fabricCidr());
         var current = intent;
         var checked =
-                RemoteRangeCheck.check(
+                RemoteClusterOverlapCheck.check(
                         immutableFields.check(whole),
                         clusterSet.view(),
                         current == null ? ClusterSetIntent.NONE : current.clusterSet());
@@ -169,7 +169,7 @@ final class IntentLoader implements AutoCloseable {
             onLoaded.run();
         }
         unprocessed.compareAndSet(whole, null);
-        lastReading = new Reading(whole, reading);
+        lastReading = new LoadedSnapshot(whole, reading);
         return reading;
     }
 
@@ -238,7 +238,7 @@ final class IntentLoader implements AutoCloseable {
         return intent;
     }
 
-    @Nullable Reading lastReading() {
+    @Nullable LoadedSnapshot lastReading() {
         return lastReading;
     }
 

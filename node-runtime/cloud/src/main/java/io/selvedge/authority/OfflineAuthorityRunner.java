@@ -6,9 +6,9 @@ import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.IntentReconciler.DesiredState;
 import io.selvedge.actors.behavior.LocalEntityClient;
+import io.selvedge.actors.persistence.CloudNodeCountCheck;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalException;
-import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordKeyFile;
@@ -17,7 +17,7 @@ import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ReservedCidrs;
 import io.selvedge.intent.directory.ManifestDirectory;
-import io.selvedge.intent.manifest.LastGoodFile;
+import io.selvedge.intent.manifest.LastGoodObjectsFile;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
@@ -109,7 +109,7 @@ public final class OfflineAuthorityRunner {
                                         registrations.byNode(),
                                         new ReservedCidrs(good).withRoutes(localRoutes)),
                                 registrations.problems());
-                new LastGoodFile(directories.lastGood()).write(good);
+                new LastGoodObjectsFile(directories.lastGood()).write(good);
                 yield result;
             }
         };
@@ -124,7 +124,8 @@ public final class OfflineAuthorityRunner {
         var cluster = desired.intent().fabric().cluster();
         var cores = new EntityFactory(cluster, RecordKeyFile.read(directories.key()));
         var modeCheck =
-                new JournalModeCheck(cluster, JOURNAL_USER, new TreeSet<>(List.of(JOURNAL_USER)));
+                new CloudNodeCountCheck(
+                        cluster, JOURNAL_USER, new TreeSet<>(List.of(JOURNAL_USER)));
         try (var journal = Journal.open(settings, modeCheck);
                 var entities = new LocalEntityClient(journal, cores)) {
             var reconciler = new IntentReconciler(entities, cluster, new SecureRandom());

@@ -9,7 +9,7 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.typed.ClusterSingleton;
 import akka.cluster.typed.ClusterSingletonSettings;
 import akka.cluster.typed.SingletonActor;
-import io.selvedge.membership.ClusterComponent;
+import io.selvedge.membership.AkkaClusterComponent;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -22,7 +22,7 @@ import java.util.function.Consumer;
  *     stops being active; must not block
  */
 record SingletonLeaderElection(String name, Consumer<Boolean> onActiveChanged)
-        implements ClusterComponent {
+        implements AkkaClusterComponent {
     @Override
     public List<String> roles() {
         return List.of(name);

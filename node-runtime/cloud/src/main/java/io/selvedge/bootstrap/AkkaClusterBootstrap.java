@@ -13,7 +13,7 @@ import akka.management.javadsl.AkkaManagement;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.membership.AkkaAddressConverter;
-import io.selvedge.membership.ClusterComponent;
+import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.model.IpAddress;
 import java.util.Map;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * records. This component decides which node forms a new cluster if there is none. A node that
  * knows of no other cloud node skips the bootstrap and may form the cluster directly. Thread-safe.
  */
-public final class AkkaClusterBootstrap implements ClusterComponent {
+public final class AkkaClusterBootstrap implements AkkaClusterComponent {
     private final ManagementEndpoint endpoint;
     private final CloudNodeDiscoverySources peers;
     private final BooleanSupplier claim;
@@ -86,7 +86,7 @@ public final class AkkaClusterBootstrap implements ClusterComponent {
     public void startOn(akka.actor.typed.ActorSystem<?> typed) {
         var system = typed.classicSystem();
         if (!onlyCloudNode) {
-            ContactPoints.of(system)
+            ContactPointDiscovery.of(system)
                     .setSearch(new AkkaClusterDiscovery(system, endpoint.address(), peers, claim));
             Http.get(system)
                     .setDefaultClientHttpsContext(ConnectionContext.httpsClient(this::client));

@@ -19,7 +19,7 @@ public record BootstrapJoinDecider(ActorSystem system, ClusterBootstrapSettings 
         implements JoinDecider {
     @Override
     public Future<JoinDecision> decide(SeedNodesInformation information) {
-        var search = ContactPoints.of(system).search();
+        var search = ContactPointDiscovery.of(system).search();
         return FutureConverters.asScala(
                 CompletableFuture.supplyAsync(
                         () -> search.decide(information.getSeedNodesObservations()),

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Periodically runs a {@link CertificateRenewer} to renew node certificates, and reports its
  * failures as faults. Runs until interrupted.
  */
-record CertificateRenewalLoop(CertificateRenewer renewer, NodeAuthority.Host host)
+record CertificateRenewalLoop(CertificateRenewer renewer, NodeAuthority.NodeServices host)
         implements Runnable {
     private static final String FAULT_KEY = "renewal";
     private static final Duration INTERVAL = Duration.ofSeconds(2);
@@ -81,6 +81,8 @@ record CertificateRenewalLoop(CertificateRenewer renewer, NodeAuthority.Host hos
     }
 
     private List<NodeGrant> grants() {
-        return host.view().get().grants().values().stream().map(View.Trusted::payload).toList();
+        return host.view().get().grants().values().stream()
+                .map(View.TrustedPayload::payload)
+                .toList();
     }
 }

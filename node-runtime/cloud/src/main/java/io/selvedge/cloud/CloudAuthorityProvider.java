@@ -4,21 +4,21 @@ package io.selvedge.cloud;
 
 import com.typesafe.config.Config;
 import io.selvedge.authority.CloudAuthority;
-import io.selvedge.authority.ClusterSetRecords;
+import io.selvedge.authority.ClusterSetRecordLookup;
 import io.selvedge.authority.files.AuthoritySettings;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.bootstrap.CloudNodeDiscoverySources;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.CertificateLifetime;
 import io.selvedge.enrollment.CertificateRenewer;
-import io.selvedge.enrollment.ClusterInvitations;
+import io.selvedge.enrollment.ClusterSetInvitations;
 import io.selvedge.enrollment.TokenSettings;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.imports.KubeImportWriter;
 import io.selvedge.kube.imports.ServiceExportStatusWriter;
-import io.selvedge.kube.operator.ClusterObjects;
-import io.selvedge.kube.operator.ClusterTokenClient;
+import io.selvedge.kube.operator.ClusterSetTokenClient;
 import io.selvedge.kube.operator.Operator;
+import io.selvedge.kube.operator.OperatorObjectCache;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.NodeAuthority;
@@ -34,14 +34,15 @@ import java.nio.file.Path;
  */
 public final class CloudAuthorityProvider implements NodeAuthority.Provider {
     @Override
-    public NodeAuthority open(NodeSettings node, NodeAuthority.Host host) throws IOException {
+    public NodeAuthority open(NodeSettings node, NodeAuthority.NodeServices host)
+            throws IOException {
         var settings = AuthoritySettings.of(node);
         var tokens = TokenSettings.of(node, settings.directories());
         var lifetime =
                 new CertificateLifetime(node.all().getDuration("authority.certificate-lifetime"));
         requireTrustedKey(settings.key(), host.view().get());
         var cluster = settings.directories() == null ? null : settings.directories().cluster();
-        var objects = new ClusterObjects();
+        var objects = new OperatorObjectCache();
         var exports =
                 cluster != null && cluster.kinds().contains(IntentKind.SERVICE_EXPORT)
                         ? new ServiceExportStatusWriter(cluster.access())
@@ -49,7 +50,7 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
         var authority =
                 CloudAuthority.open(
                         parts(node, settings, host),
-                        new ClusterSetRecords(host.view(), host.records()),
+                        new ClusterSetRecordLookup(host.view(), host.records()),
                         host.publish(),
                         exports == null ? objects : objects.andThen(exports));
         authority.runInBackground(
@@ -80,23 +81,23 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
             var kubernetes =
                     cluster == null
                             ? null
-                            : new ClusterTokenClient(cluster.access(), objects.tokens());
+                            : new ClusterSetTokenClient(cluster.access(), objects.tokens());
             var tokenFile = node.all().getString("authority.cluster-token-file");
             if (kubernetes != null || !tokenFile.isEmpty()) {
                 authority.runInBackground(
-                        "cluster-join", ClusterJoinLoop.of(enrollment, tokenFile, kubernetes));
+                        "cluster-join", ClusterSetJoinLoop.of(enrollment, tokenFile, kubernetes));
             }
             if (kubernetes != null) {
                 authority.runInBackground(
                         "cluster-objects",
-                        new ClusterObjectLoop(
+                        new MemberClusterObjectLoop(
                                         enrollment,
                                         authority,
                                         host,
                                         kubernetes,
                                         TokenJoinServer.port(node),
-                                        new ClusterTokenReconciler(
-                                                new ClusterInvitations(enrollment.authority())))
+                                        new ClusterSetTokenReconciler(
+                                                new ClusterSetInvitations(enrollment.authority())))
                                 .loop());
             }
         }
@@ -113,7 +114,7 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
     }
 
     private static CloudAuthority.Parameters parts(
-            NodeSettings node, AuthoritySettings settings, NodeAuthority.Host host)
+            NodeSettings node, AuthoritySettings settings, NodeAuthority.NodeServices host)
             throws IOException {
         var own = host.identity().grant();
         var cloud = new CloudNodeLookup(host.view());
@@ -125,7 +126,7 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
                 names,
                 settings.key(),
                 settings.journal(),
-                new CloudAuthority.Api(
+                new CloudAuthority.ApiParameters(
                         own.fabricAddress(),
                         node.apiPort(),
                         TlsStores.in(node.enrollment()),

@@ -48,7 +48,7 @@ record CloudNodeLookup(Supplier<View> currentView) {
 
     private Stream<NodeGrant> all() {
         return currentView.get().grants().values().stream()
-                .map(View.Trusted::payload)
+                .map(View.TrustedPayload::payload)
                 .filter(grant -> grant.roles().contains(Role.CLOUD));
     }
 }

@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * @param tokens the settings for joining with a token; null if automatic joining is disabled
  */
 record CloudNodeOperatorAdapter(
-        CloudAuthority authority, NodeAuthority.Host host, @Nullable TokenSettings tokens)
-        implements Operator.Host {
+        CloudAuthority authority, NodeAuthority.NodeServices host, @Nullable TokenSettings tokens)
+        implements Operator.CloudNode {
 
     private static final String FAULT_KEY = "operator";
 

@@ -46,7 +46,7 @@ final class GlobalServiceLoop implements Runnable {
     private static final Duration LOAD_TIME = Duration.ofMinutes(1);
 
     private final CloudAuthority authority;
-    private final NodeAuthority.Host host;
+    private final NodeAuthority.NodeServices host;
     private final DnsSettings dns;
     private final @Nullable KubeImportWriter writer;
     private final @Nullable ServiceExportStatusWriter exports;
@@ -66,7 +66,7 @@ final class GlobalServiceLoop implements Runnable {
      */
     GlobalServiceLoop(
             CloudAuthority authority,
-            NodeAuthority.Host host,
+            NodeAuthority.NodeServices host,
             DnsSettings dns,
             @Nullable KubeImportWriter writer,
             @Nullable ServiceExportStatusWriter exports) {

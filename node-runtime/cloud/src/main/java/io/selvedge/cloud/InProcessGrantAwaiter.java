@@ -36,7 +36,8 @@ final class InProcessGrantAwaiter implements GrantAwaiter {
     }
 
     @Override
-    public Published await(AuthorityDirectories directories, Predicate<List<SignedRecord>> decided)
+    public PublishedRecords await(
+            AuthorityDirectories directories, Predicate<List<SignedRecord>> decided)
             throws IOException {
         var authority =
                 RecordKeyFile.read(directories.state().resolve(AuthorityDirectories.KEY_FILE))
@@ -47,7 +48,7 @@ final class InProcessGrantAwaiter implements GrantAwaiter {
                 Thread.sleep(POLL_INTERVAL);
                 var records = recordsSince(now, authority);
                 if (decided.test(records)) {
-                    return new Published(records, List.of());
+                    return new PublishedRecords(records, List.of());
                 }
             }
             throw new TimeoutException();

@@ -3,7 +3,7 @@
 package io.selvedge.cloud;
 
 import io.selvedge.enrollment.AuthorityDirectory;
-import io.selvedge.enrollment.ClusterInvitations;
+import io.selvedge.enrollment.ClusterSetInvitations;
 import io.selvedge.enrollment.JoinListener;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.PendingInvitationCache;
@@ -36,7 +36,7 @@ record TokenJoinServer(
         @Nullable TokenSettings settings,
         NodeEnrollment enrollment,
         NodeSettings node,
-        NodeAuthority.Host host,
+        NodeAuthority.NodeServices host,
         Supplier<@Nullable Intent> intent)
         implements Runnable {
     private static final String FAULT_KEY = "tokens";
@@ -82,7 +82,7 @@ record TokenJoinServer(
     private boolean isNeeded(PendingInvitationCache invitations) throws IOException {
         return settings != null
                 || invitations.isAnyPending(Instant.now())
-                || new ClusterInvitations(enrollment.authority()).isAnyPending(Instant.now());
+                || new ClusterSetInvitations(enrollment.authority()).isAnyPending(Instant.now());
     }
 
     private @Nullable JoinListener listen(TokenAdmission admission) throws IOException {
@@ -98,12 +98,12 @@ record TokenJoinServer(
         return NodeSettings.port(node.all(), "authority.tokens.port");
     }
 
-    static NodeEnrollment enrollment(TokenSettings settings, NodeAuthority.Host host) {
+    static NodeEnrollment enrollment(TokenSettings settings, NodeAuthority.NodeServices host) {
         return enrollment(settings.authority(), settings.authority().path(), host);
     }
 
     static NodeEnrollment enrollment(
-            AuthorityDirectory authority, Path manifests, NodeAuthority.Host host) {
+            AuthorityDirectory authority, Path manifests, NodeAuthority.NodeServices host) {
         return new NodeEnrollment(
                 authority,
                 manifests,

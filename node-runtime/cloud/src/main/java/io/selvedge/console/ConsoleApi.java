@@ -3,8 +3,8 @@
 package io.selvedge.console;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.actors.audit.AuditExpired;
-import io.selvedge.actors.audit.AuditUnavailable;
+import io.selvedge.actors.audit.AuditExpiredException;
+import io.selvedge.actors.audit.AuditUnavailableException;
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
 import io.selvedge.console.ConsoleSnapshot.NodeState;
 import io.selvedge.console.ConsoleSnapshot.TunnelRow;
@@ -41,30 +41,30 @@ final class ConsoleApi implements AutoCloseable {
     private static final int MAX_BUCKETS = 1_000;
     private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
 
-    private final ConsoleSources sources;
+    private final ConsoleDataSources sources;
     private final LiveConsoleState live;
 
     /** States at past times. They expire quickly, because late reports change the past. */
-    private final SharedResults<ConsoleState> past;
+    private final SharedQueryCache<ConsoleState> past;
 
-    private final SharedResults<ObjectNode> histories;
-    private final SharedResults<ObjectNode> scans;
-    private final SharedResults<ObjectNode> nodeQueries;
+    private final SharedQueryCache<ObjectNode> histories;
+    private final SharedQueryCache<ObjectNode> scans;
+    private final SharedQueryCache<ObjectNode> nodeQueries;
 
-    ConsoleApi(ConsoleSources sources) {
+    ConsoleApi(ConsoleDataSources sources) {
         var clock = sources.clock();
         this.sources = sources;
         // The authority has few database connections, so each kind of query may use only one.
-        this.past = new SharedResults<>(clock, Duration.ofSeconds(3), 2, 1);
-        this.histories = new SharedResults<>(clock, Duration.ofSeconds(1), 32, 1);
-        this.scans = new SharedResults<>(clock, Duration.ofSeconds(5), 20, 32, 1);
-        this.nodeQueries = new SharedResults<>(clock, Duration.ofSeconds(3), 32, 4);
+        this.past = new SharedQueryCache<>(clock, Duration.ofSeconds(3), 2, 1);
+        this.histories = new SharedQueryCache<>(clock, Duration.ofSeconds(1), 32, 1);
+        this.scans = new SharedQueryCache<>(clock, Duration.ofSeconds(5), 20, 32, 1);
+        this.nodeQueries = new SharedQueryCache<>(clock, Duration.ofSeconds(3), 32, 4);
         this.live =
                 new LiveConsoleState(
                         sources,
                         () ->
                                 Stream.of(past, histories, scans, nodeQueries)
-                                        .forEach(SharedResults::clear));
+                                        .forEach(SharedQueryCache::clear));
     }
 
     LiveConsoleState live() {
@@ -99,9 +99,9 @@ final class ConsoleApi implements AutoCloseable {
                     };
             // The body may be shared with other viewers, so it must not be modified.
             return ConsoleJson.object().putPOJO("now", sources.clock().instant()).setAll(body);
-        } catch (AuditExpired expired) {
+        } catch (AuditExpiredException expired) {
             throw new QueryException(404, String.valueOf(expired.getMessage()));
-        } catch (AuditUnavailable failed) {
+        } catch (AuditUnavailableException failed) {
             throw new QueryException(503, String.valueOf(failed.getMessage()));
         }
     }
@@ -128,7 +128,8 @@ final class ConsoleApi implements AutoCloseable {
                 () -> {
                     var snapshot =
                             new ConsoleSnapshot(
-                                    sources.audit().statusAt(at), ConsoleSnapshot.Contact.NONE);
+                                    sources.audit().statusAt(at),
+                                    ConsoleSnapshot.ProbeResults.NONE);
                     return new ConsoleState(
                             at,
                             sources.clock().instant(),
@@ -331,7 +332,7 @@ final class ConsoleApi implements AutoCloseable {
         var state = state(request, "from", "to");
         return dated(state)
                 .setAll(
-                        RecordedPathExplainer.explain(
+                        PastPathExplainer.explain(
                                 state.snapshot(),
                                 request.required("from"),
                                 request.required("to")));

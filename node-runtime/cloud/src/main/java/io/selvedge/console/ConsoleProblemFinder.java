@@ -14,7 +14,7 @@ import io.selvedge.model.Problem;
 import io.selvedge.model.Role;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.NodeCheckResult;
-import io.selvedge.node.diagnostics.PolicyFindings;
+import io.selvedge.node.diagnostics.PolicyEnforcementGaps;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -39,14 +39,14 @@ final class ConsoleProblemFinder {
     private final List<ConsoleProblem> problems = new ArrayList<>();
 
     /** The node, tunnel or site that a problem concerns. */
-    private record Topic(
+    private record Subject(
             String kind, @Nullable String node, @Nullable String peer, @Nullable String site) {
-        static Topic of(String kind) {
-            return new Topic(kind, null, null, null);
+        static Subject of(String kind) {
+            return new Subject(kind, null, null, null);
         }
 
-        static Topic of(NodeRow node) {
-            return new Topic("node", node.name(), null, node.site());
+        static Subject of(NodeRow node) {
+            return new Subject("node", node.name(), null, node.site());
         }
     }
 
@@ -98,7 +98,7 @@ final class ConsoleProblemFinder {
                 .forEach(node ->
                         add(
                                 Severity.ERROR,
-                                new Topic("config", node.name(), null, null),
+                                new Subject("config", node.name(), null, null),
                                 "%s was not admitted".formatted(node.name()),
                                 Advice.of(
                                         node.problem(),
@@ -116,7 +116,7 @@ final class ConsoleProblemFinder {
     void addAuditFailure(String message, Instant now) {
         add(
                 Severity.CRITICAL,
-                Topic.of("audit"),
+                Subject.of("audit"),
                 "The audit log cannot be read, so the states of nodes and tunnels may be outdated",
                 Advice.of(
                         message,
@@ -131,7 +131,7 @@ final class ConsoleProblemFinder {
         for (var rejection : rejections) {
             add(
                     Severity.ERROR,
-                    Topic.of("config"),
+                    Subject.of("config"),
                     "Part of the desired state was not accepted",
                     Advice.of(rejection, "Correct the object.", "selvedge get"),
                     null,
@@ -146,7 +146,7 @@ final class ConsoleProblemFinder {
                 var since = cluster.path("since").textValue();
                 add(
                         Severity.CRITICAL,
-                        Topic.of("cluster"),
+                        Subject.of("cluster"),
                         "Cluster %s is unreachable".formatted(cluster.path("name").asText()),
                         Advice.of(
                                 cluster.path("problem").textValue(),
@@ -174,17 +174,17 @@ final class ConsoleProblemFinder {
             }
             for (var problem : result.problems()) {
                 if (!problem.isError()) {
-                    addFinding(Topic.of(node), node.name() + " has a warning", problem, checked);
+                    addFinding(Subject.of(node), node.name() + " has a warning", problem, checked);
                 } else if (node.state() == NodeState.HEALTHY
                         && !problem.code().equals(NodeCheckResult.TUNNEL)) {
-                    addFinding(Topic.of(node), node.name() + " has a fault", problem, checked);
+                    addFinding(Subject.of(node), node.name() + " has a fault", problem, checked);
                 }
             }
         }
         for (var problem : checks.problems()) {
-            if (problem.code().equals(PolicyFindings.CODE)) {
+            if (problem.code().equals(PolicyEnforcementGaps.CODE)) {
                 addFinding(
-                        Topic.of("policy"),
+                        Subject.of("policy"),
                         "Network policies have " + (problem.isError() ? "an error" : "a warning"),
                         problem,
                         checked);
@@ -192,7 +192,7 @@ final class ConsoleProblemFinder {
         }
     }
 
-    private void addFinding(Topic topic, String title, Problem problem, Instant checked) {
+    private void addFinding(Subject topic, String title, Problem problem, Instant checked) {
         var advice =
                 Advice.of(
                         problem,
@@ -211,7 +211,7 @@ final class ConsoleProblemFinder {
         var sites = partition.sites();
         add(
                 Severity.CRITICAL,
-                new Topic("partition", null, null, sites.size() == 1 ? sites.getFirst() : null),
+                new Subject("partition", null, null, sites.size() == 1 ? sites.getFirst() : null),
                 "%d nodes at %s are cut off from the cloud"
                         .formatted(partition.nodeCount(), list(sites, sites.size())),
                 new Advice(
@@ -232,7 +232,7 @@ final class ConsoleProblemFinder {
         var names = list(nodes.stream().map(NodeRow::name).toList(), nodes.size());
         add(
                 isEdge(first) ? Severity.ERROR : Severity.CRITICAL,
-                single ? Topic.of(first) : new Topic("node", null, null, first.site()),
+                single ? Subject.of(first) : new Subject("node", null, null, first.site()),
                 single
                         ? first.name() + " is unresponsive"
                         : "%d nodes at %s are unresponsive".formatted(nodes.size(), first.site()),
@@ -256,7 +256,7 @@ final class ConsoleProblemFinder {
                     node.state() == NodeState.DOWN && !isEdge(node)
                             ? Severity.CRITICAL
                             : Severity.ERROR,
-                    Topic.of(node),
+                    Subject.of(node),
                     "%s is %s".formatted(node.name(), EnumNames.lower(node.state())),
                     Advice.of(node.cause(), remedy, command),
                     node.since(),
@@ -264,7 +264,7 @@ final class ConsoleProblemFinder {
         } else if (node.state() == NodeState.UNKNOWN && node.uplink() == TunnelState.PENDING) {
             add(
                     Severity.WARNING,
-                    Topic.of(node),
+                    Subject.of(node),
                     node.name() + " has not connected yet",
                     new Advice(
                             "the node has no established tunnel to a connector",
@@ -282,7 +282,7 @@ final class ConsoleProblemFinder {
                 && !explainsFailure(tunnel.b())) {
             add(
                     lost && !tunnel.backbone() ? Severity.ERROR : Severity.WARNING,
-                    new Topic("tunnel", tunnel.a(), tunnel.b(), null),
+                    new Subject("tunnel", tunnel.a(), tunnel.b(), null),
                     "The tunnel between %s and %s is %s"
                             .formatted(tunnel.a(), tunnel.b(), EnumNames.lower(tunnel.state())),
                     Advice.of(
@@ -304,7 +304,7 @@ final class ConsoleProblemFinder {
 
     private void add(
             Severity severity,
-            Topic topic,
+            Subject topic,
             String title,
             Advice advice,
             @Nullable Instant since,

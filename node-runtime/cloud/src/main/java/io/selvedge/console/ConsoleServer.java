@@ -36,7 +36,7 @@ public final class ConsoleServer implements AutoCloseable {
 
     private static final Duration EXPIRY_CHECK_INTERVAL = Duration.ofMinutes(1);
 
-    private final ConsoleSources sources;
+    private final ConsoleDataSources sources;
     private final int preferredPort;
     private final ConsoleSessions sessions;
     private @Nullable Listener listener;
@@ -49,7 +49,7 @@ public final class ConsoleServer implements AutoCloseable {
      *
      * @param preferredPort the port to use if it is free, or 0 for any port
      */
-    public ConsoleServer(ConsoleSources sources, int preferredPort) {
+    public ConsoleServer(ConsoleDataSources sources, int preferredPort) {
         this.sources = sources;
         this.preferredPort = preferredPort;
         this.sessions = new ConsoleSessions(sources.clock());

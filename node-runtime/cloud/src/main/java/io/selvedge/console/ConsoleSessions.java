@@ -34,12 +34,12 @@ final class ConsoleSessions {
 
     private final SecureRandom random = new SecureRandom();
     private final InstantSource clock;
-    private final List<Link> links = new ArrayList<>();
+    private final List<OneTimeLink> links = new ArrayList<>();
 
     /** The time of the last request of each session, with the least recently used session first. */
     private final LinkedHashMap<Session, Instant> lastUse = new LinkedHashMap<>();
 
-    record Link(String token, Instant expires) {}
+    record OneTimeLink(String token, Instant expires) {}
 
     /** A session, with the token of the link that started it. */
     record Session(String token, String key, String cookie, Instant expires) {}
@@ -48,11 +48,11 @@ final class ConsoleSessions {
         this.clock = clock;
     }
 
-    synchronized Link newLink() {
+    synchronized OneTimeLink newLink() {
         if (links.size() == MAX_ENTRIES) {
             links.removeFirst();
         }
-        links.add(new Link(secret(), clock.instant().plus(LINK_LIFETIME)));
+        links.add(new OneTimeLink(secret(), clock.instant().plus(LINK_LIFETIME)));
         return links.getLast();
     }
 

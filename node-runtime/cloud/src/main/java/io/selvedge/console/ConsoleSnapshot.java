@@ -107,7 +107,7 @@ final class ConsoleSnapshot {
             Instant since,
             @Nullable String cause,
             boolean backbone,
-            @JsonIgnore List<FabricStatus.End> reports) {
+            @JsonIgnore List<FabricStatus.TunnelEnd> reports) {
         @JsonProperty
         List<TunnelEndRow> ends() {
             return reports.stream()
@@ -170,18 +170,18 @@ final class ConsoleSnapshot {
      *
      * @param unresponsive the nodes that have not replied recently
      */
-    record Contact(Map<String, Instant> lastSeen, Set<String> unresponsive) {
-        static final Contact NONE = new Contact(Map.of(), Set.of());
+    record ProbeResults(Map<String, Instant> lastSeen, Set<String> unresponsive) {
+        static final ProbeResults NONE = new ProbeResults(Map.of(), Set.of());
     }
 
     /** Collects the facts about one node while the snapshot is computed. */
-    private static final class Draft {
+    private static final class NodeRowBuilder {
         private final FabricStatus.Node node;
         private final String site;
-        private final ConsoleSiteSums sums;
+        private final SiteTotalsCollector sums;
         private final boolean connector;
         private final List<TunnelRow> tunnels = new ArrayList<>();
-        private final List<Draft> neighbors = new ArrayList<>();
+        private final List<NodeRowBuilder> neighbors = new ArrayList<>();
         private NodeState state = NodeState.UNKNOWN;
         private @Nullable String cause;
         private Instant since;
@@ -192,12 +192,12 @@ final class ConsoleSnapshot {
         private @Nullable Instant contactLost;
         private @Nullable String partition;
 
-        Draft(FabricStatus.Node node, Map<String, ConsoleSiteSums> sites) {
+        NodeRowBuilder(FabricStatus.Node node, Map<String, SiteTotalsCollector> sites) {
             this.node = node;
             this.sums =
                     sites.computeIfAbsent(
                             !node.site().isEmpty() ? node.site() : isEdge() ? NO_SITE : CLOUD_SITE,
-                            name -> new ConsoleSiteSums(name, node.region()));
+                            name -> new SiteTotalsCollector(name, node.region()));
             this.site = sums.name();
             this.connector = node.roles().contains(Role.CONNECTOR.toString());
             this.since = node.since();
@@ -222,7 +222,7 @@ final class ConsoleSnapshot {
             }
         }
 
-        void decideState(Contact contact) {
+        void decideState(ProbeResults contact) {
             var health = node.health();
             boolean unreachable =
                     health != null && FabricStatus.Health.UNREACHABLE.equals(health.cause());
@@ -258,7 +258,7 @@ final class ConsoleSnapshot {
             }
         }
 
-        NodeRow row(Contact contact) {
+        NodeRow row(ProbeResults contact) {
             var counts = zeros(TunnelState.class);
             tunnels.forEach(tunnel -> counts.merge(tunnel.state(), 1, Integer::sum));
             var seen = contact.lastSeen().get(node.name());
@@ -282,17 +282,17 @@ final class ConsoleSnapshot {
     }
 
     private final FabricStatus status;
-    private final Map<String, Draft> drafts = new LinkedHashMap<>();
+    private final Map<String, NodeRowBuilder> drafts = new LinkedHashMap<>();
     private final Map<String, NodeRow> nodes = new LinkedHashMap<>();
     private final List<TunnelRow> tunnels = new ArrayList<>();
     private final List<PartitionRow> partitions = new ArrayList<>();
     private final List<SiteRow> sites = new ArrayList<>();
     private final List<SiteLink> links = new ArrayList<>();
 
-    ConsoleSnapshot(FabricStatus status, Contact contact) {
+    ConsoleSnapshot(FabricStatus status, ProbeResults contact) {
         this.status = status;
-        var sums = new HashMap<String, ConsoleSiteSums>();
-        status.nodes().forEach(node -> drafts.put(node.name(), new Draft(node, sums)));
+        var sums = new HashMap<String, SiteTotalsCollector>();
+        status.nodes().forEach(node -> drafts.put(node.name(), new NodeRowBuilder(node, sums)));
         for (var tunnel : status.tunnels()) {
             var a = draft(tunnel.low());
             var b = draft(tunnel.high());
@@ -317,7 +317,7 @@ final class ConsoleSnapshot {
                 Comparator.comparing((SiteRow site) -> !site.cloud()).thenComparing(SiteRow::name));
         var byState = new EnumMap<TunnelState, List<SiteLink>>(TunnelState.class);
         sums.values().stream()
-                .flatMap(ConsoleSiteSums::links)
+                .flatMap(SiteTotalsCollector::links)
                 .sorted(Comparator.comparing(SiteLink::a).thenComparing(SiteLink::b))
                 .forEach(link ->
                         byState.computeIfAbsent(link.worst(), _ -> new ArrayList<>()).add(link));
@@ -386,7 +386,7 @@ final class ConsoleSnapshot {
         return counts;
     }
 
-    private Draft draft(String name) {
+    private NodeRowBuilder draft(String name) {
         return Objects.requireNonNull(drafts.get(name));
     }
 
@@ -424,7 +424,7 @@ final class ConsoleSnapshot {
     }
 
     /** Adds the partition that contains a node, unless there is none or it is already known. */
-    private void findPartition(Draft first) {
+    private void findPartition(NodeRowBuilder first) {
         if (first.partition != null || first.neighbors.isEmpty()) {
             return;
         }

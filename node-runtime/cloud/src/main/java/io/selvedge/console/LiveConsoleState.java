@@ -54,12 +54,12 @@ final class LiveConsoleState implements AutoCloseable {
     /** The factor by which health checks are rarer while the audit log does not change. */
     private static final int UNCHANGED_CHECK_FACTOR = 5;
 
-    private final ConsoleSources sources;
+    private final ConsoleDataSources sources;
     private final Runnable onIdle;
 
-    private volatile @Nullable AuditRead audit;
+    private volatile @Nullable VersionedAuditStatus audit;
     private volatile @Nullable String auditFailure;
-    private volatile @Nullable CheckRun checks;
+    private volatile @Nullable HealthCheckRun checks;
     private volatile Instant lastRequest = Instant.EPOCH;
 
     // These fields are guarded by this.
@@ -68,15 +68,15 @@ final class LiveConsoleState implements AutoCloseable {
     private @Nullable Thread checker;
     private Instant checkStarted = Instant.EPOCH;
     private long checkedRevision;
-    private @Nullable Computed computed;
+    private @Nullable CachedState computed;
     private Instant compared = Instant.EPOCH;
     private long version;
     private boolean closed;
 
     /** A status from the audit log, with a number that increases when the status changes. */
-    private record AuditRead(FabricStatus status, long revision, Instant time) {}
+    private record VersionedAuditStatus(FabricStatus status, long revision, Instant time) {}
 
-    private record CheckRun(FabricHealth findings, Instant time) {}
+    private record HealthCheckRun(FabricHealth findings, Instant time) {}
 
     /** The inputs whose change makes viewers reload. */
     private record Inputs(
@@ -87,14 +87,14 @@ final class LiveConsoleState implements AutoCloseable {
             List<String> clusters,
             @Nullable Instant checked) {}
 
-    private record Computed(Inputs inputs, ConsoleState state, Instant time) {}
+    private record CachedState(Inputs inputs, ConsoleState state, Instant time) {}
 
     /**
      * Creates the state without reading anything.
      *
      * @param onIdle called when the console has had no viewers for a while
      */
-    LiveConsoleState(ConsoleSources sources, Runnable onIdle) {
+    LiveConsoleState(ConsoleDataSources sources, Runnable onIdle) {
         this.sources = sources;
         this.onIdle = onIdle;
     }
@@ -164,7 +164,7 @@ final class LiveConsoleState implements AutoCloseable {
             var status = sources.audit().current(sources.clock().instant());
             var last = audit;
             long revision = last == null ? 1 : last.revision() + (last.status() == status ? 0 : 1);
-            audit = new AuditRead(status, revision, sources.clock().instant());
+            audit = new VersionedAuditStatus(status, revision, sources.clock().instant());
             auditFailure = null;
         } catch (RuntimeException failed) {
             LOG.debug("failed to read the audit log for the console", failed);
@@ -219,7 +219,7 @@ final class LiveConsoleState implements AutoCloseable {
         var snapshot =
                 new ConsoleSnapshot(
                         read == null ? statusFromRecords(now) : read.status(),
-                        new ConsoleSnapshot.Contact(live.seen(), inputs.unresponsive()));
+                        new ConsoleSnapshot.ProbeResults(live.seen(), inputs.unresponsive()));
         var finder = new ConsoleProblemFinder(snapshot, asOf);
         var failure = inputs.auditFailure();
         if (failure != null) {
@@ -239,7 +239,7 @@ final class LiveConsoleState implements AutoCloseable {
                         finder.problems(),
                         clusters,
                         inputs.checked());
-        computed = new Computed(inputs, state, now);
+        computed = new CachedState(inputs, state, now);
         checkIfDue(snapshot.nodes().size(), revision, now);
         return state;
     }
@@ -273,7 +273,8 @@ final class LiveConsoleState implements AutoCloseable {
     private void check(Instant started) {
         try {
             var answer = sources.diagnostics().apply(new DiagnosticsRequest.Checks(null));
-            FabricHealth.parse(answer).ifPresent(health -> checks = new CheckRun(health, started));
+            FabricHealth.parse(answer)
+                    .ifPresent(health -> checks = new HealthCheckRun(health, started));
         } catch (RuntimeException failed) {
             LOG.debug("failed to run the health checks for the console", failed);
         }

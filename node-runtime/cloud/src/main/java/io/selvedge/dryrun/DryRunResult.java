@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 public record DryRunResult(
         List<NodeChange> nodes,
         List<TunnelChange> tunnels,
-        List<PairChange> pairs,
+        List<FilterPairChange> pairs,
         SortedMap<String, List<ResourceChange>> resourceChanges,
         SortedSet<String> unenrolled,
         SortedSet<String> problems,
@@ -80,7 +80,7 @@ public record DryRunResult(
      * @param lowPods the pod CIDR of node {@code low}
      * @param highPods the pod CIDR of node {@code high}
      */
-    public record PairChange(
+    public record FilterPairChange(
             Action action,
             String low,
             String high,
@@ -121,7 +121,7 @@ public record DryRunResult(
         var verbs = List.of("added", "removed", "changed");
         add(summary, "node", verbs, nodes.stream().map(NodeChange::action).toList());
         add(summary, "tunnel", verbs, tunnels.stream().map(TunnelChange::action).toList());
-        add(summary, "firewall rule", verbs, pairs.stream().map(PairChange::action).toList());
+        add(summary, "firewall rule", verbs, pairs.stream().map(FilterPairChange::action).toList());
         add(
                 summary,
                 "traffic flow",

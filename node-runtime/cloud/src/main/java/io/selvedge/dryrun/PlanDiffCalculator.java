@@ -3,8 +3,8 @@
 package io.selvedge.dryrun;
 
 import io.selvedge.dryrun.DryRunResult.Action;
+import io.selvedge.dryrun.DryRunResult.FilterPairChange;
 import io.selvedge.dryrun.DryRunResult.NodeChange;
-import io.selvedge.dryrun.DryRunResult.PairChange;
 import io.selvedge.dryrun.DryRunResult.ResourceChange;
 import io.selvedge.dryrun.DryRunResult.TunnelChange;
 import io.selvedge.model.Cidr;
@@ -24,7 +24,7 @@ import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
 import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.Trusted;
+import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -53,7 +53,7 @@ final class PlanDiffCalculator {
     private final Map<Cidr, String> owners = new HashMap<>();
     private final List<NodeChange> nodes = new ArrayList<>();
     private final SortedMap<String, TunnelChange> tunnels = new TreeMap<>();
-    private final SortedMap<String, PairChange> pairs = new TreeMap<>();
+    private final SortedMap<String, FilterPairChange> pairs = new TreeMap<>();
     private final SortedMap<String, List<ResourceChange>> resources = new TreeMap<>();
 
     PlanDiffCalculator(
@@ -209,7 +209,7 @@ final class PlanDiffCalculator {
             SortedMap<String, PlannedResource<FilterResource>> oldPlan,
             SortedMap<String, PlannedResource<FilterResource>> newPlan) {
         var own = new TreeSet<Cidr>();
-        for (var grant : new Trusted<?>[] {before.grant(node), after.grant(node)}) {
+        for (var grant : new TrustedPayload<?>[] {before.grant(node), after.grant(node)}) {
             if (grant != null && grant.payload() instanceof NodeGrant payload) {
                 own.addAll(payload.podCidrs());
             }
@@ -236,7 +236,7 @@ final class PlanDiffCalculator {
         var to = owners.getOrDefault(destination, "");
         boolean ordered = (from + " " + source).compareTo(to + " " + destination) <= 0;
         var change =
-                new PairChange(
+                new FilterPairChange(
                         action,
                         ordered ? from : to,
                         ordered ? to : from,

@@ -14,12 +14,12 @@ import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PodIdentity.NamedPort;
 import io.selvedge.model.PolicyIntent;
+import io.selvedge.plan.policy.EquivalentPortRange;
 import io.selvedge.plan.policy.PolicyConnection;
 import io.selvedge.plan.policy.PolicyConnection.End;
 import io.selvedge.plan.policy.PolicyDecision;
 import io.selvedge.plan.policy.PolicyEvaluator;
-import io.selvedge.plan.policy.PolicyPod;
-import io.selvedge.plan.policy.PortSpan;
+import io.selvedge.plan.policy.PolicyPodAttributes;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -50,30 +50,34 @@ final class PolicyDiffCalculator {
     private final Map<String, NodeGrant> grants = new TreeMap<>();
     private final Map<String, BitSet> reachableNodes = new HashMap<>();
     private final Map<String, Integer> nodeIndexes = new HashMap<>();
-    private final Map<Effect, Map<String, List<String>>> clientsByServer = new LinkedHashMap<>();
+    private final Map<ConnectionEffect, Map<String, List<String>>> clientsByServer =
+            new LinkedHashMap<>();
     private int evaluations;
 
     /** A pod before or after the change, with the policies that select it in one direction. */
-    private record Selection(
-            @Nullable PolicyPod pod, List<NetworkPolicy> policies, PolicyEvaluator evaluator) {}
+    private record PodWithPolicies(
+            @Nullable PolicyPodAttributes pod,
+            List<NetworkPolicy> policies,
+            PolicyEvaluator evaluator) {}
 
     /** The selections of a group in one direction. */
-    private record Side(Selection before, Selection after, boolean changed) {}
+    private record DirectionPolicies(
+            PodWithPolicies before, PodWithPolicies after, boolean changed) {}
 
     /**
      * A group with everything that its comparisons need.
      *
      * @param relabelled whether the group may match other peers or named ports after the change
      */
-    private record Member(
+    private record ComparedGroup(
             Group group,
-            Side egress,
-            Side ingress,
+            DirectionPolicies egress,
+            DirectionPolicies ingress,
             boolean relabelled,
             BitSet nodes,
             BitSet reachable) {}
 
-    private record Effect(Action action, String ports, String reason) {}
+    private record ConnectionEffect(Action action, String ports, String reason) {}
 
     private PolicyDiffCalculator(PolicyIntent before, PolicyIntent after, View view) {
         this.before = before;
@@ -145,7 +149,7 @@ final class PolicyDiffCalculator {
                 Cni.FLANNEL, PolicyEvaluator.of(PolicyIntent.DISABLED));
     }
 
-    private Member member(
+    private ComparedGroup member(
             Group group, Map<Cni, PolicyEvaluator> old, Map<Cni, PolicyEvaluator> current) {
         var nodes = new BitSet();
         var reachable = new BitSet();
@@ -154,7 +158,7 @@ final class PolicyDiffCalculator {
             reachable.or(reachableNodes.computeIfAbsent(node, this::reachableFrom));
         }
         var namespace = group.after() == null ? "" : group.after().namespace();
-        return new Member(
+        return new ComparedGroup(
                 group,
                 side(group, group.cni(), Direction.EGRESS, old, current),
                 side(group, group.cni(), Direction.INGRESS, old, current),
@@ -166,7 +170,7 @@ final class PolicyDiffCalculator {
                 reachable);
     }
 
-    private static Side side(
+    private static DirectionPolicies side(
             Group group,
             Cni cni,
             Direction direction,
@@ -174,16 +178,16 @@ final class PolicyDiffCalculator {
             Map<Cni, PolicyEvaluator> current) {
         var first = selection(group.before(), direction, Objects.requireNonNull(old.get(cni)));
         var second = selection(group.after(), direction, Objects.requireNonNull(current.get(cni)));
-        return new Side(first, second, !first.policies().equals(second.policies()));
+        return new DirectionPolicies(first, second, !first.policies().equals(second.policies()));
     }
 
-    private static Selection selection(
-            @Nullable PolicyPod pod, Direction direction, PolicyEvaluator all) {
+    private static PodWithPolicies selection(
+            @Nullable PolicyPodAttributes pod, Direction direction, PolicyEvaluator all) {
         if (pod == null) {
-            return new Selection(null, List.of(), all);
+            return new PodWithPolicies(null, List.of(), all);
         }
         var evaluator = all.restrictedTo(pod, direction);
-        return new Selection(pod, evaluator.selecting(pod, direction), evaluator);
+        return new PodWithPolicies(pod, evaluator.selecting(pod, direction), evaluator);
     }
 
     private BitSet reachableFrom(String node) {
@@ -197,7 +201,7 @@ final class PolicyDiffCalculator {
     }
 
     @SuppressWarnings("ReferenceEquality") // each group has one instance
-    private static boolean isAffected(Member client, Member server) {
+    private static boolean isAffected(ComparedGroup client, ComparedGroup server) {
         return (client.egress().changed()
                         || server.ingress().changed()
                         || client.relabelled()
@@ -208,7 +212,7 @@ final class PolicyDiffCalculator {
                         || client.reachable().intersects(server.nodes()));
     }
 
-    private void compare(Member client, Member server) {
+    private void compare(ComparedGroup client, ComparedGroup server) {
         var policies = new ArrayList<NetworkPolicy>();
         var ports = new ArrayList<NamedPort>();
         for (var side : List.of(client.egress(), server.ingress())) {
@@ -221,8 +225,8 @@ final class PolicyDiffCalculator {
                 ports.addAll(pod.ports());
             }
         }
-        var spans = PortSpan.split(policies, ports);
-        var byFamily = new TreeMap<String, List<Effect>>();
+        var spans = EquivalentPortRange.split(policies, ports);
+        var byFamily = new TreeMap<String, List<ConnectionEffect>>();
         for (var source : client.group().addresses()) {
             for (var destination : server.group().addresses()) {
                 if (source.isV6() == destination.isV6()) {
@@ -238,7 +242,7 @@ final class PolicyDiffCalculator {
                 for (var effect : effects) {
                     var key =
                             differs
-                                    ? new Effect(
+                                    ? new ConnectionEffect(
                                             effect.action(),
                                             effect.ports() + " over " + family,
                                             effect.reason())
@@ -252,13 +256,13 @@ final class PolicyDiffCalculator {
         });
     }
 
-    private List<Effect> effects(
-            Member client,
+    private List<ConnectionEffect> effects(
+            ComparedGroup client,
             IpAddress source,
-            Member server,
+            ComparedGroup server,
             IpAddress destination,
-            List<PortSpan> spans) {
-        var changed = new LinkedHashMap<Effect, List<PortSpan>>();
+            List<EquivalentPortRange> spans) {
+        var changed = new LinkedHashMap<ConnectionEffect, List<EquivalentPortRange>>();
         for (var span : spans) {
             evaluations++;
             var old =
@@ -286,28 +290,29 @@ final class PolicyDiffCalculator {
                                 index == 0 ? Direction.EGRESS : Direction.INGRESS,
                                 index == 0 ? "the client" : "the server");
                 changed.computeIfAbsent(
-                                new Effect(allowed ? Action.ADD : Action.REMOVE, "", reason),
+                                new ConnectionEffect(
+                                        allowed ? Action.ADD : Action.REMOVE, "", reason),
                                 _ -> new ArrayList<>())
                         .add(span);
             }
         }
-        var effects = new ArrayList<Effect>();
+        var effects = new ArrayList<ConnectionEffect>();
         changed.forEach((effect, ports) ->
                 effects.add(
-                        new Effect(
+                        new ConnectionEffect(
                                 effect.action(),
-                                PortSpan.describe(ports, spans),
+                                EquivalentPortRange.describe(ports, spans),
                                 effect.reason())));
         return effects;
     }
 
     /** Returns the egress decision and the ingress decision. */
     private static List<PolicyDecision> decide(
-            Selection client,
+            PodWithPolicies client,
             IpAddress source,
-            Selection server,
+            PodWithPolicies server,
             IpAddress destination,
-            PortSpan span) {
+            EquivalentPortRange span) {
         var connection =
                 new PolicyConnection(
                         new End(client.pod(), source),
@@ -324,7 +329,7 @@ final class PolicyDiffCalculator {
     }
 
     /** Returns a note for each new or changed policy that selects no pod. */
-    private List<String> idlePolicies(List<Member> members, PolicyEvaluator evaluator) {
+    private List<String> idlePolicies(List<ComparedGroup> members, PolicyEvaluator evaluator) {
         var idle = new TreeMap<>(after.policies());
         idle.values().removeIf(policy -> policy.equals(before.policies().get(policy.id())));
         for (var member : members) {
@@ -344,7 +349,7 @@ final class PolicyDiffCalculator {
     }
 
     private List<String> notes(
-            List<Member> members,
+            List<ComparedGroup> members,
             Map<Cni, PolicyEvaluator> old,
             Map<Cni, PolicyEvaluator> current,
             boolean complete) {
@@ -364,7 +369,7 @@ final class PolicyDiffCalculator {
             // Calico's evaluators show which policies select a pod, even if they are not enforced.
             var selected =
                     members.stream()
-                            .map(Member::group)
+                            .map(ComparedGroup::group)
                             .filter(group -> group.cni() == cni)
                             .filter(group ->
                                     Stream.of(Direction.values())

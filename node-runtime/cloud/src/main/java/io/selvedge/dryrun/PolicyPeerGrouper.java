@@ -13,7 +13,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PodSelector;
 import io.selvedge.model.PolicyIntent;
-import io.selvedge.plan.policy.PolicyPod;
+import io.selvedge.plan.policy.PolicyPodAttributes;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -63,8 +63,8 @@ final class PolicyPeerGrouper {
      */
     record Group(
             String name,
-            @Nullable PolicyPod before,
-            @Nullable PolicyPod after,
+            @Nullable PolicyPodAttributes before,
+            @Nullable PolicyPodAttributes after,
             List<IpAddress> addresses,
             Set<String> nodes,
             CloudNetwork.Cni cni,
@@ -76,7 +76,7 @@ final class PolicyPeerGrouper {
         }
     }
 
-    private record Placed(String node, PodIdentity pod) {}
+    private record PodOnNode(String node, PodIdentity pod) {}
 
     PolicyPeerGrouper(PolicyIntent before, Intent proposed, Map<String, NodeGrant> grants) {
         this.before = before;
@@ -122,7 +122,7 @@ final class PolicyPeerGrouper {
         var members = new LinkedHashMap<List<?>, List<Group>>();
         all.forEach((id, placed) -> {
             var pod = placed.pod();
-            var first = PolicyPod.of(old.getOrDefault(id, placed).pod());
+            var first = PolicyPodAttributes.of(old.getOrDefault(id, placed).pod());
             var grant = grants.get(placed.node());
             var addresses =
                     !pod.addresses().isEmpty()
@@ -148,7 +148,7 @@ final class PolicyPeerGrouper {
                             new Group(
                                     id,
                                     first,
-                                    PolicyPod.of(pod),
+                                    PolicyPodAttributes.of(pod),
                                     addresses,
                                     grant == null ? Set.of() : Set.of(placed.node()),
                                     cni,
@@ -216,7 +216,7 @@ final class PolicyPeerGrouper {
     private void addUndeclared(
             String namespace, Map<String, String> labels, Map<String, Group> groups) {
         var name = namespace + "/" + (labels.isEmpty() ? "(other pods)" : labels + " (undeclared)");
-        var pod = new PolicyPod(namespace, name, labels, List.of());
+        var pod = new PolicyPodAttributes(namespace, name, labels, List.of());
         groups.put(
                 name,
                 new Group(
@@ -330,11 +330,11 @@ final class PolicyPeerGrouper {
                 .toList();
     }
 
-    private static Map<String, Placed> placed(PolicyIntent intent) {
-        var pods = new HashMap<String, Placed>();
+    private static Map<String, PodOnNode> placed(PolicyIntent intent) {
+        var pods = new HashMap<String, PodOnNode>();
         intent.podsByNode()
                 .forEach((node, listed) ->
-                        listed.forEach((id, pod) -> pods.put(id, new Placed(node, pod))));
+                        listed.forEach((id, pod) -> pods.put(id, new PodOnNode(node, pod))));
         return pods;
     }
 

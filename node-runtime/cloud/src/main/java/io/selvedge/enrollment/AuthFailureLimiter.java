@@ -15,7 +15,7 @@ import java.time.Instant;
 final class AuthFailureLimiter {
     private static final Duration WINDOW = Duration.ofMinutes(1);
 
-    private record Count(Instant since, int failures) {
+    private record FailureCount(Instant since, int failures) {
         /**
          * Returns whether the counting window is still open. Returns false if the clock was set
          * back to before its start.
@@ -25,7 +25,7 @@ final class AuthFailureLimiter {
         }
     }
 
-    private final BoundedCache<InetAddress, Count> counts =
+    private final BoundedCache<InetAddress, FailureCount> counts =
             new BoundedCache<>(FloodLimits.MAX_JOIN_SENDERS);
 
     synchronized boolean isBlocked(InetAddress from, Instant now) {
@@ -37,7 +37,7 @@ final class AuthFailureLimiter {
 
     synchronized void recordFailure(InetAddress from, Instant now) {
         var count = counts.get(from);
-        var open = count != null && count.isRecent(now) ? count : new Count(now, 0);
-        counts.put(from, new Count(open.since(), open.failures() + 1));
+        var open = count != null && count.isRecent(now) ? count : new FailureCount(now, 0);
+        counts.put(from, new FailureCount(open.since(), open.failures() + 1));
     }
 }

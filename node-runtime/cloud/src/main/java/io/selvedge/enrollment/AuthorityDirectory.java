@@ -178,13 +178,14 @@ public record AuthorityDirectory(Path path) {
     /** Returns the names of the nodes that were revoked and may not join automatically, sorted. */
     public List<String> deniedNodes() throws IOException {
         var denied = new ArrayList<String>();
-        var policies = TokenPolicy.directory(this);
+        var policies = TokenReusePolicy.directory(this);
         if (Files.isDirectory(policies)) {
             try (var files = Files.list(policies)) {
                 for (var node :
                         files.map(file -> file.getFileName().toString()).sorted().toList()) {
                     if (NODE_NAME.matcher(node).matches()
-                            && TokenPolicy.read(this, node).equals(TokenPolicy.DENY_ALL)) {
+                            && TokenReusePolicy.read(this, node)
+                                    .equals(TokenReusePolicy.DENY_ALL)) {
                         denied.add(node);
                     }
                 }
@@ -197,7 +198,7 @@ public record AuthorityDirectory(Path path) {
     public void deny(List<String> nodes) throws IOException {
         for (var node : nodes) {
             if (NODE_NAME.matcher(node).matches()) {
-                TokenPolicy.DENY_ALL.write(this, node);
+                TokenReusePolicy.DENY_ALL.write(this, node);
             }
         }
     }
@@ -271,7 +272,9 @@ public record AuthorityDirectory(Path path) {
 
     X509Certificate issue(NodeGrant grant, CertificateAuthority.Validity validity)
             throws IOException {
-        var holder = new CertificateAuthority.Holder(fabric(), grant.name(), grant.fabricAddress());
+        var holder =
+                new CertificateAuthority.CertificateSubject(
+                        fabric(), grant.name(), grant.fabricAddress());
         return issuer().issue(holder, grant.ikeKey(), validity, new SecureRandom());
     }
 
@@ -286,7 +289,7 @@ public record AuthorityDirectory(Path path) {
      * rollover is in progress.
      */
     public void certify(Path enrollmentDir, NodeGrant grant) throws IOException {
-        if (new CaRollover(this).step() != CaRollover.Step.NONE) {
+        if (new CaRollover(this).step() != CaRollover.RolloverStep.NONE) {
             throw new IOException(
                     "a CA rollover is in progress and will issue this node's"
                             + " certificate; run 'selvedge authority rollover' to see its"

@@ -31,7 +31,7 @@ public record CaRollover(AuthorityDirectory authority) {
     private static final String PREVIOUS_CERTIFICATE = "previous.crt";
 
     /** The steps of a rollover, in order. */
-    public enum Step {
+    public enum RolloverStep {
         /** Nodes add the new CA to the CAs that they trust. */
         ADD,
         /** Nodes receive certificates from the new CA. */
@@ -42,14 +42,14 @@ public record CaRollover(AuthorityDirectory authority) {
         NONE
     }
 
-    public Step step() {
+    public RolloverStep step() {
         if (has(PREVIOUS_CERTIFICATE)) {
-            return Step.REISSUE;
+            return RolloverStep.REISSUE;
         }
         if (has(NEXT_CERTIFICATE)) {
-            return Step.ADD;
+            return RolloverStep.ADD;
         }
-        return Files.exists(directory()) ? Step.DROP : Step.NONE;
+        return Files.exists(directory()) ? RolloverStep.DROP : RolloverStep.NONE;
     }
 
     /**
@@ -58,7 +58,7 @@ public record CaRollover(AuthorityDirectory authority) {
      */
     public void start(Instant now) throws IOException {
         try (var _ = authority.lock()) {
-            if (step() == Step.NONE) {
+            if (step() == RolloverStep.NONE) {
                 var next = CertificateAuthority.create(authority.fabric(), now, new SecureRandom());
                 var created = SecretDirectory.begin(directory());
                 created.put(NEXT_KEY, next.keyPem());
@@ -140,7 +140,7 @@ public record CaRollover(AuthorityDirectory authority) {
         var own = TlsContexts.trusted(TlsStores.in(enrollmentDir));
         var trusted = trusted();
         if (!own.contains(trusted.getFirst())
-                || (step() != Step.DROP && !trusted.containsAll(own))) {
+                || (step() != RolloverStep.DROP && !trusted.containsAll(own))) {
             throw new IOException(
                     ("the CAs in %s do not match the CAs that this node trusts; see"
                                     + " the section about a lost CA in docs/how-to/back-up-and-restore.md")
@@ -152,17 +152,17 @@ public record CaRollover(AuthorityDirectory authority) {
      * Returns whether a node has not yet completed the given step of the CA rollover. Progress is
      * tracked by key, so a node that gets new keys must complete the step again.
      */
-    public boolean waitsFor(NodeGrant node, Step step) {
-        return step != Step.NONE && !has(markerFile(node, step));
+    public boolean waitsFor(NodeGrant node, RolloverStep step) {
+        return step != RolloverStep.NONE && !has(markerFile(node, step));
     }
 
-    void markCompleted(NodeGrant node, Step step) throws IOException {
-        if (step != Step.NONE) {
+    void markCompleted(NodeGrant node, RolloverStep step) throws IOException {
+        if (step != RolloverStep.NONE) {
             AtomicFile.write(directory().resolve(markerFile(node, step)), node.name() + "\n");
         }
     }
 
-    private static String markerFile(NodeGrant node, Step step) {
+    private static String markerFile(NodeGrant node, RolloverStep step) {
         return step + "." + node.recordKey().hex();
     }
 

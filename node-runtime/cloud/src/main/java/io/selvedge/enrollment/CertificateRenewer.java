@@ -95,7 +95,7 @@ public final class CertificateRenewer {
                                 due.subList(0, Math.min(due.size(), MAX_RENEWALS_PER_ROUND)),
                                 step,
                                 now);
-        if (step != CaRollover.Step.NONE) {
+        if (step != CaRollover.RolloverStep.NONE) {
             var all = granted.get();
             if (!all.isEmpty() && all.stream().noneMatch(node -> rollover.waitsFor(node, step))) {
                 rollover.advance();
@@ -111,7 +111,7 @@ public final class CertificateRenewer {
             CompletableFuture<String> answer) {}
 
     private SortedMap<String, String> renew(
-            List<NodeGrant> nodes, CaRollover.Step step, Instant now) throws IOException {
+            List<NodeGrant> nodes, CaRollover.RolloverStep step, Instant now) throws IOException {
         var trusted = rollover.trusted();
 
         var all = new ArrayList<PendingRenewal>();

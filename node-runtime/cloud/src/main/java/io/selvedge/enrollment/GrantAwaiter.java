@@ -17,7 +17,8 @@ public interface GrantAwaiter {
      *
      * @param isComplete tests whether the published records include all expected records
      */
-    Published await(AuthorityDirectories directories, Predicate<List<SignedRecord>> isComplete)
+    PublishedRecords await(
+            AuthorityDirectories directories, Predicate<List<SignedRecord>> isComplete)
             throws IOException;
 
     /**
@@ -25,8 +26,8 @@ public interface GrantAwaiter {
      *
      * @param problems messages that describe each problem and how to fix it
      */
-    record Published(List<SignedRecord> records, List<String> problems) {
-        public Published {
+    record PublishedRecords(List<SignedRecord> records, List<String> problems) {
+        public PublishedRecords {
             records = List.copyOf(records);
             problems = List.copyOf(problems);
         }

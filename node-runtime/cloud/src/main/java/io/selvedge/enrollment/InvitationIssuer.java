@@ -124,7 +124,7 @@ public record InvitationIssuer(
         var authority = enrollment.authority();
         var registered = new RegistrationStore(authority.registrations()).of(node);
         return registered.validKeys() == null
-                && TokenPolicy.read(authority, node).admits(registered.revoked())
+                && TokenReusePolicy.read(authority, node).admits(registered.revoked())
                 && authority.invitations().of(node).filter(it -> it.isPending(now)).isEmpty();
     }
 
@@ -152,7 +152,8 @@ public record InvitationIssuer(
         enrollment.requireDeclared(enrollment.effectiveIntent(), Set.of(node));
         try (var _ = authority.lock()) {
             var revoked = new RegistrationStore(authority.registrations()).of(node).revoked();
-            new TokenPolicy(now.truncatedTo(ChronoUnit.SECONDS), revoked).write(authority, node);
+            new TokenReusePolicy(now.truncatedTo(ChronoUnit.SECONDS), revoked)
+                    .write(authority, node);
         }
     }
 

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.join.JoinFields;
 import io.selvedge.join.JoinRejectedException;
+import io.selvedge.join.NameValueLines;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.Sha256;
@@ -64,7 +64,7 @@ public record InvitationState(
     }
 
     static InvitationState parse(String node, String text) {
-        var fields = JoinFields.parse(text);
+        var fields = NameValueLines.parse(text);
         return new InvitationState(
                 node,
                 fields.bytes("secret-hash"),
@@ -74,7 +74,7 @@ public record InvitationState(
     }
 
     String text() {
-        var fields = JoinFields.empty().with("secret-hash", secretHash).with("until", until);
+        var fields = NameValueLines.empty().with("secret-hash", secretHash).with("until", until);
         var used = usedBy == null ? fields : fields.with("used-by", usedBy.bytes());
         return (hasJoined ? used.with("joined", "yes") : used).text();
     }

@@ -38,8 +38,8 @@ public final class JoinListener implements AutoCloseable {
     private final DirectoryLock lock;
     private final HttpsServer server;
     private final ExecutorService threads;
-    private final JoinRegistrar registrar;
-    private final ClusterJoinRegistrar clusters;
+    private final JoinRequestHandler registrar;
+    private final ClusterSetJoinRegistrar clusters;
     private final TokenAdmission tokens;
     private final JoinRejectionLog rejections;
     private final AuthFailureLimiter failureLimiter = new AuthFailureLimiter();
@@ -54,8 +54,8 @@ public final class JoinListener implements AutoCloseable {
         this.lock = lock;
         this.server = server;
         this.threads = Executors.newVirtualThreadPerTaskExecutor();
-        this.registrar = new JoinRegistrar(enrollment, clock);
-        this.clusters = new ClusterJoinRegistrar(enrollment, clock);
+        this.registrar = new JoinRequestHandler(enrollment, clock);
+        this.clusters = new ClusterSetJoinRegistrar(enrollment, clock);
         this.tokens = tokens;
         this.rejections = new JoinRejectionLog(enrollment.authority());
         this.clock = clock;
@@ -135,7 +135,7 @@ public final class JoinListener implements AutoCloseable {
         var path = exchange.getRequestURI().getPath();
         boolean isCluster =
                 path.equals(JoinClient.CLUSTER_JOIN) || path.equals(JoinClient.CLUSTER_JOINED);
-        int sizeMax = isCluster ? ClusterJoinRequest.SIZE_MAX : JoinRequest.SIZE_MAX;
+        int sizeMax = isCluster ? ClusterSetJoinRequest.SIZE_MAX : JoinRequest.SIZE_MAX;
         byte[] body = exchange.getRequestBody().readNBytes(sizeMax + 1);
         try {
             if (body.length > sizeMax) {
@@ -143,7 +143,7 @@ public final class JoinListener implements AutoCloseable {
             }
             var text = new String(body, StandardCharsets.UTF_8);
             return isCluster
-                    ? reply(path, ClusterJoinRequest.parse(text), from)
+                    ? reply(path, ClusterSetJoinRequest.parse(text), from)
                     : reply(exchange, JoinRequest.parse(text), from);
         } catch (IllegalArgumentException invalid) {
             failureLimiter.recordFailure(from, clock.instant());
@@ -173,7 +173,7 @@ public final class JoinListener implements AutoCloseable {
         }
     }
 
-    private Reply reply(String path, ClusterJoinRequest request, InetAddress from)
+    private Reply reply(String path, ClusterSetJoinRequest request, InetAddress from)
             throws IOException {
         try {
             if (path.equals(JoinClient.CLUSTER_JOIN)) {

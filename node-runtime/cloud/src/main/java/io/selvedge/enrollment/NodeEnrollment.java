@@ -206,7 +206,7 @@ public record NodeEnrollment(
 
         NodeKeys keys;
         try (var _ = authority.lock()) {
-            TokenPolicy.DENY_ALL.write(authority, node);
+            TokenReusePolicy.DENY_ALL.write(authority, node);
             authority.invitations().delete(node);
             var revoked = registrations.of(node).withKeysRevoked();
             keys = revoked.keys();

@@ -33,11 +33,12 @@ public record OfflineGrantAwaiter(
     }
 
     @Override
-    public Published await(
+    public PublishedRecords await(
             AuthorityDirectories directories, Predicate<List<SignedRecord>> isComplete)
             throws IOException {
         return switch (runOnce(directories)) {
-            case Result.Enrolled(var published, var problems) -> new Published(published, problems);
+            case Result.Enrolled(var published, var problems) ->
+                    new PublishedRecords(published, problems);
             case Result.Unreadable(var reason) -> throw new IOException(reason);
             case Result.Rejected(var errors) -> throw manifestError(errors);
         };

@@ -22,14 +22,14 @@ public record OnlineGrantAwaiter(Path dataDir, Duration timeout) implements Gran
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
     @Override
-    public Published await(
+    public PublishedRecords await(
             AuthorityDirectories directories, Predicate<List<SignedRecord>> isComplete)
             throws IOException {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (true) {
             var storedRecords = storedRecords();
             if (isComplete.test(storedRecords)) {
-                return new Published(storedRecords, List.of());
+                return new PublishedRecords(storedRecords, List.of());
             }
             if (System.nanoTime() - deadline > 0) {
                 throw new IOException(

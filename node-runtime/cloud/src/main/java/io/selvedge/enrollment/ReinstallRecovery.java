@@ -51,7 +51,9 @@ public record ReinstallRecovery(AuthorityDirectory authority) {
             throws IOException {
         var file = authority.path().resolve(FILE);
         var text =
-                Files.exists(file) ? BoundedFileReader.text(file, UsedTokens.MAX_FILE_BYTES) : "";
+                Files.exists(file)
+                        ? BoundedFileReader.text(file, JoinTokenHistory.MAX_FILE_BYTES)
+                        : "";
         var lines = text.lines().toList();
         boolean isKnown = lines.size() >= 2 && lines.getFirst().equals(installation);
         var since = isKnown ? parse(lines.get(1), now) : now;
@@ -81,9 +83,9 @@ public record ReinstallRecovery(AuthorityDirectory authority) {
             throws IOException {
         try (var _ = authority.lock()) {
             var registered = registrations.of(node);
-            if (TokenPolicy.read(authority, node).admits(registered.revoked())) {
+            if (TokenReusePolicy.read(authority, node).admits(registered.revoked())) {
                 var revoked = registered.withKeysRevoked();
-                new TokenPolicy(now.truncatedTo(ChronoUnit.SECONDS), revoked.revoked())
+                new TokenReusePolicy(now.truncatedTo(ChronoUnit.SECONDS), revoked.revoked())
                         .write(authority, node);
                 authority.invitations().delete(node);
                 registrations.put(node, revoked);

@@ -49,7 +49,7 @@ public record DerivedService(
                 clusterIps,
                 ports,
                 affinitySeconds,
-                ServiceSpec.Distribution.EVEN,
+                ServiceSpec.TrafficDistribution.EVEN,
                 new TreeSet<>(),
                 ServiceSpec.Options.DEFAULT);
     }

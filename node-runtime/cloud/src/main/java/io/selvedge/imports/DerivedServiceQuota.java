@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Derived Services and global services are identified as {@code namespace/name}.
  */
 final class DerivedServiceQuota {
-    private final Map<String, Charge> charges = new HashMap<>();
+    private final Map<String, ClusterUsage> charges = new HashMap<>();
 
     /** The derived Services that are charged to each cluster, oldest first. */
     private final SortedMap<String, SequencedSet<String>> byCluster = new TreeMap<>();
 
-    private record Charge(String service, String cluster) {}
+    private record ClusterUsage(String service, String cluster) {}
 
     /**
      * Charges a derived Service to the exporter that uses the fewest, and returns whether the
@@ -60,7 +60,7 @@ final class DerivedServiceQuota {
                 onEvicted.accept(owner);
             }
         }
-        charges.put(derived, new Charge(service, cluster));
+        charges.put(derived, new ClusterUsage(service, cluster));
         byCluster.computeIfAbsent(cluster, _ -> new LinkedHashSet<>()).add(derived);
         return true;
     }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.imports;
 
-import io.selvedge.imports.ImportedService.Problem;
+import io.selvedge.imports.ImportedGlobalService.Problem;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.ServiceSpec;
@@ -13,11 +13,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Describes one global service with its exporters, conflicts and export problem. */
-record GlobalImportPlanner(GlobalService service, ImportInputs inputs) {
+record GlobalImportPlanner(GlobalService service, ServiceImportInputs inputs) {
 
     /** Returns the reason why other clusters cannot use a local global Service, or null. */
     static @Nullable Problem exportProblem(
-            @Nullable ServiceSpec local, List<EndpointCandidate> working, ImportInputs inputs) {
+            @Nullable ServiceSpec local,
+            List<EndpointCandidate> working,
+            ServiceImportInputs inputs) {
         if (local == null || !local.options().global()) {
             return null;
         }
@@ -54,15 +56,15 @@ record GlobalImportPlanner(GlobalService service, ImportInputs inputs) {
      * @param derived the derived Services that are within the limit
      * @param problem the {@link #exportProblem} of the local Service, or null
      */
-    ImportedService plan(List<DerivedService> derived, @Nullable Problem problem) {
-        return new ImportedService(
+    ImportedGlobalService plan(List<DerivedService> derived, @Nullable Problem problem) {
+        return new ImportedGlobalService(
                 service.namespace(),
                 service.name(),
                 service.isHeadless(),
                 service.ports(),
                 service.exporters().stream()
                         .map(inputs::describe)
-                        .sorted(Comparator.comparing(ImportedService.Exporter::cluster))
+                        .sorted(Comparator.comparing(ImportedGlobalService.Exporter::cluster))
                         .toList(),
                 service.conflicts().stream()
                         .map(each ->

@@ -39,7 +39,7 @@ public final class ImportPlanner {
 
     private static final int DNS_PORT = 53;
 
-    private final SortedMap<String, ImportedService> services = new TreeMap<>();
+    private final SortedMap<String, ImportedGlobalService> services = new TreeMap<>();
 
     /** The global services that another cluster exports. */
     private final Set<String> remote = new HashSet<>();
@@ -67,7 +67,7 @@ public final class ImportPlanner {
     /** Whether the services in {@link #overLimit} may fit now. */
     private boolean quotaFreed;
 
-    private @Nullable ImportInputs inputs;
+    private @Nullable ServiceImportInputs inputs;
 
     /** The changed services that no update has returned yet. */
     private final SortedSet<String> changed = new TreeSet<>();
@@ -116,8 +116,9 @@ public final class ImportPlanner {
                 && !inputs.clusterSet.isMember();
     }
 
-    private ImportInputs planChanges(@Nullable ImportInputs before, ServiceDnsSnapshot facts) {
-        var now = new ImportInputs(facts);
+    private ServiceImportInputs planChanges(
+            @Nullable ServiceImportInputs before, ServiceDnsSnapshot facts) {
+        var now = new ServiceImportInputs(facts);
         // The ClusterIPs from before a restart have precedence if the limit is reached.
         var affected = affected(before, now);
         affected.stream().filter(now::hasDerivedService).forEach(pending::add);
@@ -131,7 +132,7 @@ public final class ImportPlanner {
         return now;
     }
 
-    private void planPending(ImportInputs now) {
+    private void planPending(ServiceImportInputs now) {
         while (!pending.isEmpty()) {
             var id = pending.removeFirst();
             var declared = labeled.contains(id) ? now.local(id) : null;
@@ -170,7 +171,7 @@ public final class ImportPlanner {
     }
 
     /** Returns the global service {@code namespace/name}, or null if it does not exist. */
-    public @Nullable ImportedService get(String id) {
+    public @Nullable ImportedGlobalService get(String id) {
         return services.get(id);
     }
 
@@ -242,7 +243,7 @@ public final class ImportPlanner {
                 servers.map(address -> new Backend(address, targets)).toList());
     }
 
-    private Set<String> affected(@Nullable ImportInputs before, ImportInputs now) {
+    private Set<String> affected(@Nullable ServiceImportInputs before, ServiceImportInputs now) {
         var ids = new TreeSet<String>();
         for (var id :
                 now.facts
@@ -281,7 +282,7 @@ public final class ImportPlanner {
             String id,
             @Nullable ServiceSpec local,
             List<EndpointCandidate> working,
-            ImportInputs now) {
+            ServiceImportInputs now) {
         var merged = plansImports ? now.imported.clusterSet(id, local) : null;
         var planner = merged == null ? null : new ServiceImportPlanner(merged, working, now);
         var derived = planner == null ? null : planner.derivedService();
@@ -301,11 +302,11 @@ public final class ImportPlanner {
         return planner.plan(derived);
     }
 
-    private @Nullable ImportedService plan(
+    private @Nullable ImportedGlobalService plan(
             String id,
             @Nullable ServiceSpec local,
             List<EndpointCandidate> working,
-            ImportInputs now) {
+            ServiceImportInputs now) {
         var problem = GlobalImportPlanner.exportProblem(local, working, now);
         exportProblems.compute(id, (_, _) -> problem == null ? null : problem.message());
         var merged = now.imported.get(id, local);

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.imports;
 
-import io.selvedge.imports.ImportedService.Problem;
+import io.selvedge.imports.ImportedGlobalService.Problem;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.ServiceSpec;

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.imports;
 
-import io.selvedge.imports.ImportedService.Problem;
+import io.selvedge.imports.ImportedGlobalService.Problem;
 import io.selvedge.imports.PlannedServiceImport.Endpoint;
 import io.selvedge.imports.PlannedServiceImport.Location;
 import io.selvedge.model.DerivedServiceNames;
@@ -13,7 +13,7 @@ import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.EndpointCandidate;
 import io.selvedge.replication.service.ClusterSetService;
 import io.selvedge.replication.service.GlobalService;
-import io.selvedge.replication.service.GlobalService.ClusterEndpoint;
+import io.selvedge.replication.service.GlobalService.ExportedEndpoint;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -33,14 +33,16 @@ import org.jspecify.annotations.Nullable;
  * @param working the working endpoints of the local Service of that name
  */
 record ServiceImportPlanner(
-        ClusterSetService service, List<EndpointCandidate> working, ImportInputs inputs) {
+        ClusterSetService service, List<EndpointCandidate> working, ServiceImportInputs inputs) {
 
     /**
      * Returns the reason why other clusters cannot use a local Service with a ServiceExport, or
      * null. A Service of a type that cannot be exported is already reported with the intent.
      */
     static @Nullable String exportFailure(
-            @Nullable ServiceSpec local, List<EndpointCandidate> working, ImportInputs inputs) {
+            @Nullable ServiceSpec local,
+            List<EndpointCandidate> working,
+            ServiceImportInputs inputs) {
         if (local == null || !ExportedService.isInClusterSet(local)) {
             return null;
         }
@@ -148,7 +150,7 @@ record ServiceImportPlanner(
                         .toList();
         boolean prefersNearest = !service.isHeadless() && !service.trafficDistribution().isEmpty();
         // An endpoint's hash code would cover all endpoints of its exporter.
-        var chosen = new IdentityHashMap<ClusterEndpoint, Set<ServiceSpec.Port>>();
+        var chosen = new IdentityHashMap<ExportedEndpoint, Set<ServiceSpec.Port>>();
         for (var port : ports) {
             var usable = inputs.usable(all, family, port);
             for (var each : prefersNearest ? GlobalService.nearest(usable) : usable) {
@@ -161,7 +163,7 @@ record ServiceImportPlanner(
             var chosenPorts = chosen.getOrDefault(each, Set.of());
             boolean serving =
                     !chosenPorts.isEmpty()
-                            || (ImportInputs.isServing(each) && inputs.isReachable(each));
+                            || (ServiceImportInputs.isServing(each) && inputs.isReachable(each));
             var byReadiness = new TreeMap<Boolean, SortedMap<ServiceSpec.Port, Integer>>();
             for (var port : ports) {
                 if (each.target(port) != 0) {

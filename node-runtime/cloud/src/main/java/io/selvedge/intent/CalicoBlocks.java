@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.CidrOverlapIndex.Claim;
-import io.selvedge.intent.DeclaredObject.OfBlock;
+import io.selvedge.intent.CidrOverlapIndex.OwnedCidr;
+import io.selvedge.intent.DeclaredObject.OfCalicoBlock;
+import io.selvedge.intent.DeclaredObject.OfCalicoPool;
 import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.intent.DeclaredObject.OfNode;
-import io.selvedge.intent.DeclaredObject.OfPool;
 import io.selvedge.model.Cidr;
 import java.util.List;
 import java.util.Map;
@@ -21,15 +21,15 @@ import java.util.stream.Collectors;
  */
 final class CalicoBlocks {
     private final EffectiveManifestObjects objects;
-    private final List<OfBlock> blocks;
-    private final Map<String, List<OfBlock>> byNode;
+    private final List<OfCalicoBlock> blocks;
+    private final Map<String, List<OfCalicoBlock>> byNode;
     private final boolean isCalicoPresent;
 
     CalicoBlocks(EffectiveManifestObjects objects) {
         this.objects = objects;
-        this.blocks = objects.all(OfBlock.class);
-        this.byNode = blocks.stream().collect(Collectors.groupingBy(OfBlock::node));
-        this.isCalicoPresent = !blocks.isEmpty() || !objects.all(OfPool.class).isEmpty();
+        this.blocks = objects.all(OfCalicoBlock.class);
+        this.byNode = blocks.stream().collect(Collectors.groupingBy(OfCalicoBlock::node));
+        this.isCalicoPresent = !blocks.isEmpty() || !objects.all(OfCalicoPool.class).isEmpty();
     }
 
     /**
@@ -56,7 +56,7 @@ final class CalicoBlocks {
      */
     void checkEdges(CidrOverlapIndex nodes) {
         for (var block : blocks) {
-            var own = new Claim(block, block.cidr());
+            var own = new OwnedCidr(block, block.cidr());
             var other = nodes.overlapping(block.cidr().value());
             if (other != null
                     && other.owner() instanceof OfNode node
@@ -78,13 +78,14 @@ final class CalicoBlocks {
     void reportPoolOverlaps(OfFabric fabric) {
         for (var pool : fabric.podPools()) {
             var other =
-                    new Claim(
+                    new OwnedCidr(
                             fabric, new ValueWithLocation<>(pool.value().cidr(), pool.location()));
             blocks.stream()
                     .filter(block -> block.cidr().value().overlaps(pool.value().cidr()))
                     .forEach(block ->
                             objects.report(
-                                    ConflictErrors.overlap(new Claim(block, block.cidr()), other)));
+                                    ConflictErrors.overlap(
+                                            new OwnedCidr(block, block.cidr()), other)));
         }
     }
 }

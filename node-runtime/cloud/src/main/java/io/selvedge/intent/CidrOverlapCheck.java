@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.DeclaredObject.OfCluster;
+import io.selvedge.intent.DeclaredObject.OfCalicoPool;
 import io.selvedge.intent.DeclaredObject.OfFabric;
+import io.selvedge.intent.DeclaredObject.OfMemberCluster;
 import io.selvedge.intent.DeclaredObject.OfNode;
-import io.selvedge.intent.DeclaredObject.OfPool;
 import io.selvedge.intent.DeclaredObject.OfServiceCidr;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
@@ -36,7 +36,7 @@ final class CidrOverlapCheck {
             checkClustersWithServices(podAndFabricCidrs());
         }
         objects.all(OfServiceCidr.class).forEach(this::checkServices);
-        if (!objects.all(OfPool.class).isEmpty()) {
+        if (!objects.all(OfCalicoPool.class).isEmpty()) {
             var excluded = new CidrOverlapIndex(objects);
             reserved().forEach(cidr -> excluded.claim(fabric, cidr));
             fabric.podPools().forEach(pool -> excluded.claim(fabric, cidr(pool)));
@@ -49,7 +49,7 @@ final class CidrOverlapCheck {
     }
 
     private void claimPools(CidrOverlapIndex index) {
-        for (var pool : objects.all(OfPool.class)) {
+        for (var pool : objects.all(OfCalicoPool.class)) {
             if (pool.cidr() != null) {
                 index.claim(pool, pool.cidr());
             }
@@ -97,7 +97,7 @@ final class CidrOverlapCheck {
      * with the pod CIDRs and which clusters may have in common. Only the join reveals the pod
      * CIDRs, so the remaining overlaps are checked then.
      */
-    private static boolean mayListServices(OfCluster cluster) {
+    private static boolean mayListServices(OfMemberCluster cluster) {
         return cluster.cidrs().size() > 1;
     }
 
@@ -105,8 +105,8 @@ final class CidrOverlapCheck {
      * Skips the local cluster, because FabEdge also creates a Cluster object for it, and the
      * clusters whose CIDRs may overlap.
      */
-    private Stream<OfCluster> otherClusters() {
-        return objects.all(OfCluster.class).stream()
+    private Stream<OfMemberCluster> otherClusters() {
+        return objects.all(OfMemberCluster.class).stream()
                 .filter(cluster ->
                         !cluster.name().equals(fabric.cluster()) && !cluster.translateCidrs());
     }

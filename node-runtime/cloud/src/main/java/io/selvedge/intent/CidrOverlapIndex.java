@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class CidrOverlapIndex {
     private final EffectiveManifestObjects objects;
-    private final TreeMap<Cidr, Claim> claims = new TreeMap<>();
+    private final TreeMap<Cidr, OwnedCidr> claims = new TreeMap<>();
 
     /** A CIDR and the manifest object that declares it. */
-    record Claim(DeclaredObject owner, ValueWithLocation<Cidr> cidr) {}
+    record OwnedCidr(DeclaredObject owner, ValueWithLocation<Cidr> cidr) {}
 
     CidrOverlapIndex(EffectiveManifestObjects objects) {
         this.objects = objects;
@@ -27,7 +27,7 @@ final class CidrOverlapIndex {
      */
     void claim(DeclaredObject owner, ValueWithLocation<Cidr> cidr) {
         if (overlapping(cidr.value()) == null) {
-            claims.put(cidr.value(), new Claim(owner, cidr));
+            claims.put(cidr.value(), new OwnedCidr(owner, cidr));
         } else {
             check(owner, cidr);
         }
@@ -35,7 +35,7 @@ final class CidrOverlapIndex {
 
     /** Rejects one of the two owners if a CIDR overlaps an entry. Does not add the CIDR. */
     void check(DeclaredObject owner, ValueWithLocation<Cidr> cidr) {
-        var claim = new Claim(owner, cidr);
+        var claim = new OwnedCidr(owner, cidr);
         var other = overlapping(cidr.value());
         if (other != null && objects.isEffective(other.owner())) {
             objects.rejectEither(
@@ -46,7 +46,7 @@ final class CidrOverlapIndex {
         }
     }
 
-    @Nullable Claim overlapping(Cidr cidr) {
+    @Nullable OwnedCidr overlapping(Cidr cidr) {
         var below = claims.floorEntry(cidr);
         if (below != null && below.getKey().overlaps(cidr)) {
             return below.getValue();

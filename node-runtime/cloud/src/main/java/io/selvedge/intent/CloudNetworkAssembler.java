@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.DeclaredObject.OfBlock;
+import io.selvedge.intent.DeclaredObject.OfCalicoBlock;
+import io.selvedge.intent.DeclaredObject.OfCalicoPool;
 import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.intent.DeclaredObject.OfNode;
-import io.selvedge.intent.DeclaredObject.OfPool;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
@@ -102,7 +102,7 @@ final class CloudNetworkAssembler {
             var address = pod.address();
             if (address != null
                     && !contains(overlay, address)
-                    && pod.attributes().condition() == ServiceSpec.Condition.READY
+                    && pod.attributes().condition() == ServiceSpec.EndpointCondition.READY
                     && port.protocol().equals("TCP")
                     && pod.target(port) != 0
                     && servers.size() < MAX_API_SERVERS) {
@@ -151,10 +151,10 @@ final class CloudNetworkAssembler {
     private SortedSet<Cidr> pools() {
         var pools = new TreeSet<Cidr>();
         if (fabric.cni() == Cni.CALICO) {
-            objects.all(OfPool.class).stream()
+            objects.all(OfCalicoPool.class).stream()
                     .flatMap(pool -> Stream.ofNullable(pool.cidr()))
                     .forEach(cidr -> pools.add(cidr.value()));
-            objects.all(OfBlock.class).stream()
+            objects.all(OfCalicoBlock.class).stream()
                     .map(block -> block.cidr().value())
                     .filter(block ->
                             fabric.podPools().stream()

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.CidrOverlapIndex.Claim;
+import io.selvedge.intent.CidrOverlapIndex.OwnedCidr;
 import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.intent.DeclaredObject.OfService;
@@ -45,7 +45,7 @@ final class ConflictErrors {
                         "remove metadata.uid from the copied manifest");
     }
 
-    static ManifestError overlap(Claim claim, Claim other) {
+    static ManifestError overlap(OwnedCidr claim, OwnedCidr other) {
         return claim.cidr()
                 .location()
                 .error(
@@ -55,7 +55,7 @@ final class ConflictErrors {
                                         other.cidr().value(),
                                         other.owner().title(),
                                         other.owner().location().brief()),
-                        claim.owner() instanceof DeclaredObject.OfCluster
+                        claim.owner() instanceof DeclaredObject.OfMemberCluster
                                 ? "use ranges that do not overlap, or set %s to true"
                                         .formatted(AddressTranslation.FIELD)
                                 : "use ranges that do not overlap");

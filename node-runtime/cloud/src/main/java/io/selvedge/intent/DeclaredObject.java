@@ -311,7 +311,7 @@ public sealed interface DeclaredObject {
      * @param ports the ports that the pods listen on, by service port name
      * @param podsByNode the pods by node name, as in {@link io.selvedge.model.Intent.ServiceIntent}
      */
-    record OfEndpoints(
+    record OfEndpointSlice(
             String id,
             SourceLocation location,
             String service,
@@ -368,7 +368,7 @@ public sealed interface DeclaredObject {
      *     the object sets no limit
      * @param translateCidrs whether the cluster's CIDRs may overlap those of other clusters
      */
-    record OfCluster(
+    record OfMemberCluster(
             String name,
             SourceLocation location,
             List<ValueWithLocation<Cidr>> cidrs,
@@ -392,7 +392,7 @@ public sealed interface DeclaredObject {
      *
      * @param cidr the pool's range, or null if Calico allocates nothing from the pool
      */
-    record OfPool(
+    record OfCalicoPool(
             String name,
             SourceLocation location,
             @Nullable ValueWithLocation<Cidr> cidr,
@@ -414,7 +414,7 @@ public sealed interface DeclaredObject {
      *
      * @param node the name of the node, or empty if the block is not assigned to a node
      */
-    record OfBlock(
+    record OfCalicoBlock(
             String name,
             SourceLocation location,
             String node,

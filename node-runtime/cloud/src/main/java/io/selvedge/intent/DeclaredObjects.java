@@ -142,8 +142,8 @@ public sealed interface DeclaredObjects {
         private static Stream<DeclaredObject> essential(DeclaredObject declaration) {
             return declaration
                             instanceof
-                            DeclaredObject.OfPool(var name, var location, _, var manifest)
-                    ? Stream.of(new DeclaredObject.OfPool(name, location, null, manifest))
+                            DeclaredObject.OfCalicoPool(var name, var location, _, var manifest)
+                    ? Stream.of(new DeclaredObject.OfCalicoPool(name, location, null, manifest))
                     : Stream.of(declaration).filter(each -> isEssential(each.key()));
         }
 
@@ -168,7 +168,8 @@ public sealed interface DeclaredObjects {
      *     in which case it may be any object that the file previously declared
      * @param restriction the part of the rejected change that applies nevertheless, if any
      */
-    record Rejection(String key, ManifestError error, @Nullable AccessRestriction restriction) {
+    record Rejection(
+            String key, ManifestError error, @Nullable RejectedChangeRestriction restriction) {
         public Rejection(String key, ManifestError error) {
             this(key, error, null);
         }

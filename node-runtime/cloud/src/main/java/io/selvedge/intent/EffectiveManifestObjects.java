@@ -60,7 +60,7 @@ final class EffectiveManifestObjects {
             errors.add(rejection.error().withClusterName(cluster));
             if (rejection.key().isEmpty()) {
                 unparsedFiles.add(rejection.error().file());
-                if (!(rejection.restriction() instanceof AccessRestriction.FileComplete)) {
+                if (!(rejection.restriction() instanceof RejectedChangeRestriction.FileFullyRead)) {
                     unreadableFiles.add(rejection.error().file());
                 }
             } else {
@@ -205,14 +205,14 @@ final class EffectiveManifestObjects {
     SortedSet<String> restrictAccess(DeclaredObjects.Snapshot declared, String cluster) {
         for (var declaration : declared.declarations()) {
             if (!isEffective(declaration)) {
-                restrict(declaration.key(), AccessRestriction.of(declaration));
+                restrict(declaration.key(), RejectedChangeRestriction.of(declaration));
             }
         }
         var deletedNodes = new TreeSet<String>();
         var deletedMembers = new HashSet<String>();
         for (var rejection : declared.rejections()) {
             restrict(rejection.key(), rejection.restriction());
-            if (rejection.restriction() instanceof AccessRestriction.NodeDeleted
+            if (rejection.restriction() instanceof RejectedChangeRestriction.NodeDeleted
                     && get(rejection.key()) instanceof OfNode node) {
                 deletedNodes.add(node.node().name());
                 deletedMembers.add(cluster + "." + node.node().name());
@@ -222,7 +222,7 @@ final class EffectiveManifestObjects {
             for (var community : all(OfCommunity.class)) {
                 var remaining = new HashSet<>(ValueWithLocation.values(community.members()));
                 remaining.removeAll(deletedMembers);
-                restrict(community.key(), new AccessRestriction.Members(remaining));
+                restrict(community.key(), new RejectedChangeRestriction.ReducedMembers(remaining));
             }
         }
         return deletedNodes;
@@ -235,14 +235,15 @@ final class EffectiveManifestObjects {
     void substituteInvalidPolicies(DeclaredObjects.Snapshot declared) {
         for (var rejection : declared.rejections()) {
             var now = get(rejection.key());
-            if (rejection.restriction() instanceof AccessRestriction.InvalidPolicy(var substitute)
+            if (rejection.restriction()
+                            instanceof RejectedChangeRestriction.InvalidPolicy(var substitute)
                     && (now == null || (now instanceof OfPolicy policy && policy.isSubstitute()))) {
                 effective.put(rejection.key(), substitute);
             }
         }
     }
 
-    private void restrict(String key, @Nullable AccessRestriction restriction) {
+    private void restrict(String key, @Nullable RejectedChangeRestriction restriction) {
         if (restriction != null) {
             effective.computeIfPresent(key, (_, object) -> restriction.applyTo(object));
         }

@@ -3,9 +3,9 @@
 package io.selvedge.intent;
 
 import io.selvedge.intent.DeclaredObject.Connector;
-import io.selvedge.intent.DeclaredObject.OfCluster;
 import io.selvedge.intent.DeclaredObject.OfCommunity;
 import io.selvedge.intent.DeclaredObject.OfFabric;
+import io.selvedge.intent.DeclaredObject.OfMemberCluster;
 import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.intent.DeclaredObject.OfService;
 import io.selvedge.model.Cidr;
@@ -71,7 +71,7 @@ public final class IntentAssembler {
         private final MemoizingCache<List<Object>, Assembly> withoutPolicies =
                 new MemoizingCache<>();
         private final PolicyAssembler.Cache policies = new PolicyAssembler.Cache();
-        private @Nullable IncrementalAssembly incremental;
+        private @Nullable IncrementalIntentAssembly incremental;
     }
 
     /**
@@ -121,7 +121,8 @@ public final class IntentAssembler {
         if (others.isStable()
                 && others.result() instanceof IntentResult.Loaded part
                 && result instanceof IntentResult.Loaded whole) {
-            cache.incremental = new IncrementalAssembly(source, read, part, whole, cache.policies);
+            cache.incremental =
+                    new IncrementalIntentAssembly(source, read, part, whole, cache.policies);
         }
         return result;
     }
@@ -405,11 +406,11 @@ public final class IntentAssembler {
     }
 
     private ClusterSetIntent clusterSet(OfFabric fabric, SortedSet<String> deletedNodes) {
-        var clusters = new TreeMap<String, ClusterSetIntent.DeclaredCluster>();
-        for (var cluster : objects.all(OfCluster.class)) {
+        var clusters = new TreeMap<String, ClusterSetIntent.DeclaredMemberCluster>();
+        for (var cluster : objects.all(OfMemberCluster.class)) {
             clusters.put(
                     cluster.name(),
-                    new ClusterSetIntent.DeclaredCluster(
+                    new ClusterSetIntent.DeclaredMemberCluster(
                             ValueWithLocation.values(cluster.cidrs()),
                             cluster.exportNamespaces(),
                             cluster.translateCidrs()));

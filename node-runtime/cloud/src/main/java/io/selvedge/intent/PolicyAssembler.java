@@ -31,12 +31,12 @@ final class PolicyAssembler {
     static final class Cache {
         private final MemoizingCache<List<OfPolicy>, SizeLimitedPolicies> policies =
                 new MemoizingCache<>();
-        private final MemoizingCache<List<Object>, LimitedPods> pods = new MemoizingCache<>();
+        private final MemoizingCache<List<Object>, SizeCheckedPods> pods = new MemoizingCache<>();
     }
 
     /** The pods of one node by their ID, and those of them whose labels are too large. */
-    private record LimitedPods(SortedMap<String, PodIdentity> byId, List<OfPod> oversized) {
-        static LimitedPods of(List<OfPod> pods, SizeLimitedPolicies limited) {
+    private record SizeCheckedPods(SortedMap<String, PodIdentity> byId, List<OfPod> oversized) {
+        static SizeCheckedPods of(List<OfPod> pods, SizeLimitedPolicies limited) {
             var byId = new TreeMap<String, PodIdentity>();
             var oversized = new ArrayList<OfPod>();
             for (var declared : pods) {
@@ -46,7 +46,7 @@ final class PolicyAssembler {
                     oversized.add(declared);
                 }
             }
-            return new LimitedPods(Collections.unmodifiableSortedMap(byId), oversized);
+            return new SizeCheckedPods(Collections.unmodifiableSortedMap(byId), oversized);
         }
     }
 
@@ -160,7 +160,8 @@ final class PolicyAssembler {
         var podsByNode = new TreeMap<String, SortedMap<String, PodIdentity>>();
         declaredByNode.forEach((node, own) -> {
             var result =
-                    cache.pods.get(node, List.of(limited, own), () -> LimitedPods.of(own, limited));
+                    cache.pods.get(
+                            node, List.of(limited, own), () -> SizeCheckedPods.of(own, limited));
             podsByNode.put(node, result.byId());
             result.oversized().forEach(this::reportTooLarge);
         });

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.DeclaredObject.OfCluster;
-import io.selvedge.intent.DeclaredObject.OfPool;
+import io.selvedge.intent.DeclaredObject.OfCalicoPool;
+import io.selvedge.intent.DeclaredObject.OfMemberCluster;
 import io.selvedge.intent.DeclaredObject.OfServiceCidr;
 import io.selvedge.model.Cidr;
 import java.util.List;
@@ -42,10 +42,10 @@ public record ReservedCidrs(LastGoodObjects accepted) {
                 .stream()
                 .flatMap(object ->
                         switch (object) {
-                            case OfCluster cluster when !cluster.translateCidrs() ->
+                            case OfMemberCluster cluster when !cluster.translateCidrs() ->
                                     cluster.cidrs().stream();
                             case OfServiceCidr services -> services.cidrs().stream();
-                            case OfPool pool -> Stream.ofNullable(pool.cidr());
+                            case OfCalicoPool pool -> Stream.ofNullable(pool.cidr());
                             default -> Stream.of();
                         });
     }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.DeclaredObject.OfEndpoints;
+import io.selvedge.intent.DeclaredObject.OfEndpointSlice;
 import io.selvedge.intent.DeclaredObject.OfService;
 import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.Intent.ServiceIntent;
@@ -31,7 +31,7 @@ final class ServiceAssembler {
     /** The number of ports above which a pod's target ports could overflow a record. */
     private static final int MANY_PORTS = 100;
 
-    private final Map<String, List<OfEndpoints>> slices;
+    private final Map<String, List<OfEndpointSlice>> slices;
     private final UnaryOperator<String> zones;
     private final MemoizingCache<Inputs, ServiceIntent> memo;
 
@@ -42,7 +42,7 @@ final class ServiceAssembler {
     record Inputs(
             OfService service,
             List<IpAddress> addresses,
-            List<OfEndpoints> slices,
+            List<OfEndpointSlice> slices,
             List<String> zones,
             @Nullable ClusterSetExport export) {}
 
@@ -52,11 +52,11 @@ final class ServiceAssembler {
      * @param zones maps a node name to its zone, or to an empty string if the node has no zone
      */
     ServiceAssembler(
-            Collection<OfEndpoints> slices,
+            Collection<OfEndpointSlice> slices,
             UnaryOperator<String> zones,
             MemoizingCache<Inputs, ServiceIntent> memo) {
         this.memo = memo;
-        this.slices = slices.stream().collect(Collectors.groupingBy(OfEndpoints::service));
+        this.slices = slices.stream().collect(Collectors.groupingBy(OfEndpointSlice::service));
         this.zones = zones;
     }
 
@@ -85,7 +85,7 @@ final class ServiceAssembler {
     private ServiceIntent intent(
             OfService service,
             List<IpAddress> addresses,
-            List<OfEndpoints> own,
+            List<OfEndpointSlice> own,
             @Nullable ClusterSetExport export) {
         var ports = new TreeSet<Port>();
         for (var port : service.spec().ports()) {
@@ -95,7 +95,7 @@ final class ServiceAssembler {
                     own.stream()
                             .filter(slice -> slice.ports().containsKey(port.name()))
                             .max(
-                                    Comparator.comparingInt(OfEndpoints::size)
+                                    Comparator.comparingInt(OfEndpointSlice::size)
                                             .thenComparing(slice ->
                                                     slice.ports().getOrDefault(port.name(), 0)))
                             .map(slice -> slice.ports().get(port.name()))
@@ -188,7 +188,7 @@ final class ServiceAssembler {
         return new Pod(null, pod.name(), pod.address(), attributes);
     }
 
-    private static boolean hasHints(OfEndpoints slice) {
+    private static boolean hasHints(OfEndpointSlice slice) {
         return slice.podsByNode().values().stream()
                 .flatMap(Set::stream)
                 .map(Pod::attributes)

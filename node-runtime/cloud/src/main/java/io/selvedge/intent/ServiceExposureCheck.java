@@ -104,7 +104,7 @@ final class ServiceExposureCheck {
     }
 
     /** A part of a Service that is not served. */
-    record Finding(String field, String problem, String fix) {}
+    record UnservedPart(String field, String problem, String fix) {}
 
     /**
      * Replaces each exposed Service with its checked version. If Services conflict, a load balancer
@@ -113,14 +113,15 @@ final class ServiceExposureCheck {
      *
      * @param onFinding receives the {@code namespace/name} of a Service and one of its findings
      */
-    void apply(SortedMap<String, ServiceIntent> services, BiConsumer<String, Finding> onFinding) {
+    void apply(
+            SortedMap<String, ServiceIntent> services, BiConsumer<String, UnservedPart> onFinding) {
         var checks =
                 services.values().stream()
                         .filter(each ->
                                 each.spec().hasExposure() && !each.spec().options().otherProxy())
-                        .map(OneService::new)
+                        .map(SingleServiceCheck::new)
                         .toList();
-        checks.forEach(OneService::checkLoadBalancerIps);
+        checks.forEach(SingleServiceCheck::checkLoadBalancerIps);
         for (var check : checks) {
             check.checkExternalIps();
             check.findings.forEach(finding -> onFinding.accept(check.spec.id(), finding));
@@ -128,14 +129,14 @@ final class ServiceExposureCheck {
         }
     }
 
-    private final class OneService {
+    private final class SingleServiceCheck {
         private final ServiceIntent intent;
         private final ServiceSpec spec;
         private final SortedSet<IpAddress> served = new TreeSet<>();
         private final SortedSet<String> skipped = new TreeSet<>();
-        private final List<Finding> findings = new ArrayList<>();
+        private final List<UnservedPart> findings = new ArrayList<>();
 
-        OneService(ServiceIntent intent) {
+        SingleServiceCheck(ServiceIntent intent) {
             this.intent = intent;
             this.spec = intent.spec();
         }
@@ -155,7 +156,7 @@ final class ServiceExposureCheck {
             for (var address : addresses) {
                 if (served.size() == limit) {
                     findings.add(
-                            new Finding(
+                            new UnservedPart(
                                     field,
                                     ("the addresses from %s on are not served, because the limit"
                                                     + " for this Service is %d external addresses")
@@ -168,7 +169,7 @@ final class ServiceExposureCheck {
                     checkPorts(field, address);
                 } else if (findings.size() < MAX_SKIPPED) {
                     findings.add(
-                            new Finding(
+                            new UnservedPart(
                                     field,
                                     address + " is not served because " + reason,
                                     "choose another address"));
@@ -215,7 +216,7 @@ final class ServiceExposureCheck {
                                         ? ", and %d more ports conflict".formatted(taken.size() - 1)
                                         : "";
                 findings.add(
-                        new Finding(
+                        new UnservedPart(
                                 field,
                                 "%s is not served because it is used by %s%s"
                                         .formatted(taken.getFirst(), firstUser, others),

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.DeclaredObject.OfEndpoints;
+import io.selvedge.intent.DeclaredObject.OfEndpointSlice;
 import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.intent.DeclaredObject.OfService;
@@ -36,7 +36,7 @@ record ServiceSetAssembler(
         var cidrs = new FabricCidrCheck(fabric);
         var pods =
                 new ServiceAssembler(
-                        objects.inKeyOrder(OfEndpoints.class),
+                        objects.inKeyOrder(OfEndpointSlice.class),
                         name ->
                                 Optional.ofNullable(nodes.apply(name))
                                         .map(node -> node.node().zone())
@@ -81,7 +81,7 @@ record ServiceSetAssembler(
                 (id, service) -> ServiceSizeLimit.apply(service, finding -> report(id, finding)));
     }
 
-    void report(String service, ServiceExposureCheck.Finding finding) {
+    void report(String service, ServiceExposureCheck.UnservedPart finding) {
         var at =
                 Objects.requireNonNull(objects.get(DeclaredObject.key("Service", service)))
                         .location();

@@ -56,12 +56,12 @@ final class SizeLimitedPolicies {
      * policies above the limit are replaced by one policy that isolates the whole namespace.
      */
     private void addNamespace(String namespace, List<OfPolicy> declared) {
-        record Sized(OfPolicy declared, int bytes) {}
+        record SizedPolicy(OfPolicy declared, int bytes) {}
         var ordered =
                 declared.stream()
-                        .map(each -> new Sized(each, PolicySizeLimit.size(each.policy())))
+                        .map(each -> new SizedPolicy(each, PolicySizeLimit.size(each.policy())))
                         .sorted(
-                                Comparator.comparingInt(Sized::bytes)
+                                Comparator.comparingInt(SizedPolicy::bytes)
                                         .thenComparing(each -> each.declared().policy().name()))
                         .toList();
         var isolated = new TreeMap<Direction, List<Rule>>();

@@ -206,7 +206,7 @@ class AuthorityApiTest {
 
     private TlsIdentity identity(CertificateAuthority issuer, String name, IpAddress address) {
         var keys = IkeKeys.generate(random);
-        var holder = new CertificateAuthority.Holder("test", name, address);
+        var holder = new CertificateAuthority.CertificateSubject("test", name, address);
         var certificate = issuer.issue(holder, keys.ikeKey(), TODAY, random);
         return new TlsIdentity(keys.privateKey(), certificate, issuer.certificate());
     }

@@ -29,7 +29,7 @@ public final class AuthorityWithoutAgent {
             String node,
             Path key,
             JournalSettings journal,
-            CloudAuthority.Api api,
+            CloudAuthority.ApiParameters api,
             @Nullable AuthorityDirectories directories) {
         return new CloudAuthority.Parameters(
                 cluster,
@@ -51,7 +51,7 @@ public final class AuthorityWithoutAgent {
         var noRecords = View.of(List.of(), new RecordPublicKey(Bytes.of(new byte[32])));
         return CloudAuthority.open(
                 parameters,
-                new ClusterSetRecords(() -> noRecords, lookup),
+                new ClusterSetRecordLookup(() -> noRecords, lookup),
                 publish,
                 ObjectListener.NONE);
     }

@@ -10,9 +10,9 @@ import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.bootstrap.CloudNodeDiscoverySources;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.membership.AkkaClusterManager;
-import io.selvedge.membership.ClusterMember;
-import io.selvedge.membership.ClusterSettings;
-import io.selvedge.membership.ClusterTimings;
+import io.selvedge.membership.AkkaClusterMember;
+import io.selvedge.membership.AkkaClusterSettings;
+import io.selvedge.membership.AkkaClusterTimings;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
 import io.selvedge.pki.CertificateAuthority;
@@ -116,7 +116,7 @@ class BootstrapIT {
                         assertThat(managers)
                                 .allSatisfy(manager ->
                                         assertThat(manager.members())
-                                                .extracting(ClusterMember::status)
+                                                .extracting(AkkaClusterMember::status)
                                                 .isEqualTo(
                                                         Collections.nCopies(
                                                                 managers.size(), "Up"))));
@@ -133,7 +133,7 @@ class BootstrapIT {
                     KeyFixtures.stores(
                             issuer, node, Files.createTempDirectory(directory, "stores"));
             var api =
-                    new CloudAuthority.Api(
+                    new CloudAuthority.ApiParameters(
                             node, PORT + 1, stores, _ -> true, Map::of, _ -> "{\"status\":503}");
             var parts =
                     new CloudAuthority.Parameters(
@@ -151,16 +151,16 @@ class BootstrapIT {
                             parts, _ -> CompletableFuture.completedFuture(List.of()), _ -> {});
             authorities.add(authority);
             var settings =
-                    new ClusterSettings(
+                    new AkkaClusterSettings(
                             node,
                             PORT,
-                            ClusterSettings.CLOUD,
+                            AkkaClusterSettings.CLOUD,
                             new TreeSet<>(List.of(Role.CLOUD)),
                             stores);
             ready.add(() ->
                     AkkaClusterManager.start(
                             settings,
-                            ClusterTimings.defaults(),
+                            AkkaClusterTimings.defaults(),
                             () -> true,
                             authority.component()));
         }

@@ -11,10 +11,10 @@ import io.selvedge.api.SampleAuditHistory;
 import io.selvedge.authority.OfflineAuthorityRunner.Result.Enrolled;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.membership.AkkaClusterManager;
-import io.selvedge.membership.ClusterComponent;
-import io.selvedge.membership.ClusterSettings;
-import io.selvedge.membership.ClusterTimings;
+import io.selvedge.membership.AkkaClusterSettings;
+import io.selvedge.membership.AkkaClusterTimings;
 import io.selvedge.membership.RemoteQueryService;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
@@ -68,8 +68,8 @@ class CloudAuthorityTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     /** Polls and restarts quickly. An edge never rejoins a restarted cloud node during a test. */
-    private static final ClusterTimings TIMINGS =
-            new ClusterTimings(
+    private static final AkkaClusterTimings TIMINGS =
+            new AkkaClusterTimings(
                     Duration.ofMillis(200),
                     Backoff.between(Duration.ofMillis(200), Duration.ofSeconds(2)),
                     Duration.ofHours(1));
@@ -172,7 +172,7 @@ class CloudAuthorityTest {
 
     @Test
     void acceptsNodeReportsOnceAkkaClusterIsUp() throws Exception {
-        var hello = new ReportMessage.Hello(7, 0);
+        var hello = new ReportMessage.OpenEpoch(7, 0);
         var edge = new Subject("beijing", "edge1");
         run(
                 Set.of(),
@@ -216,12 +216,13 @@ class CloudAuthorityTest {
             var cloud =
                     startManager(
                             ADDRESS,
-                            ClusterSettings.CLOUD,
+                            AkkaClusterSettings.CLOUD,
                             Role.CLOUD,
                             stores,
                             authority.component());
             var edge =
-                    startManager(EDGE, "plant-a", Role.EDGE, stores(EDGE), ClusterComponent.NONE);
+                    startManager(
+                            EDGE, "plant-a", Role.EDGE, stores(EDGE), AkkaClusterComponent.NONE);
             try {
                 cloud.update(List.of(ADDRESS));
                 edge.update(List.of(ADDRESS));
@@ -256,7 +257,7 @@ class CloudAuthorityTest {
                 var manager =
                         startManager(
                                 address,
-                                ClusterSettings.CLOUD,
+                                AkkaClusterSettings.CLOUD,
                                 Role.CLOUD,
                                 stores(address),
                                 number == 0 ? new RemoteQueryService((_, _) -> "") : singleton);
@@ -313,7 +314,7 @@ class CloudAuthorityTest {
             var manager =
                     startManager(
                             ADDRESS,
-                            ClusterSettings.CLOUD,
+                            AkkaClusterSettings.CLOUD,
                             Role.CLOUD,
                             stores,
                             authority.component());
@@ -332,9 +333,9 @@ class CloudAuthorityTest {
             String dataCenter,
             Role role,
             TlsStores own,
-            ClusterComponent component) {
+            AkkaClusterComponent component) {
         return AkkaClusterManager.start(
-                new ClusterSettings(
+                new AkkaClusterSettings(
                         address, clusterPort, dataCenter, new TreeSet<>(List.of(role)), own),
                 TIMINGS,
                 () -> true,
@@ -351,7 +352,7 @@ class CloudAuthorityTest {
                 "cloud1",
                 directories.key(),
                 journal(),
-                new CloudAuthority.Api(
+                new CloudAuthority.ApiParameters(
                         ADDRESS,
                         apiPort,
                         stores,

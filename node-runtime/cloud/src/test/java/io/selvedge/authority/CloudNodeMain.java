@@ -10,10 +10,10 @@ import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.api.SampleAuditHistory;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.bootstrap.CloudNodeDiscoverySources;
+import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.membership.AkkaClusterManager;
-import io.selvedge.membership.ClusterComponent;
-import io.selvedge.membership.ClusterSettings;
-import io.selvedge.membership.ClusterTimings;
+import io.selvedge.membership.AkkaClusterSettings;
+import io.selvedge.membership.AkkaClusterTimings;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
@@ -94,7 +94,7 @@ final class CloudNodeMain {
                                 home.resolve(AuthorityDirectories.KEY_FILE),
                                 JournalSettings.parse(
                                         setting("journal"), setting("password"), home),
-                                new CloudAuthority.Api(
+                                new CloudAuthority.ApiParameters(
                                         address,
                                         number("api-port"),
                                         stores,
@@ -109,13 +109,13 @@ final class CloudNodeMain {
                         this::publish);
         var manager =
                 AkkaClusterManager.start(
-                        new ClusterSettings(
+                        new AkkaClusterSettings(
                                 address,
                                 number("port"),
-                                ClusterSettings.CLOUD,
+                                AkkaClusterSettings.CLOUD,
                                 new TreeSet<>(List.of(Role.CLOUD)),
                                 stores),
-                        ClusterTimings.defaults(),
+                        AkkaClusterTimings.defaults(),
                         () -> true,
                         authority.component().and(new SystemCapture()));
         manager.update(all);
@@ -184,7 +184,7 @@ final class CloudNodeMain {
     }
 
     /** Captures the current actor system. */
-    private final class SystemCapture implements ClusterComponent {
+    private final class SystemCapture implements AkkaClusterComponent {
         @Override
         public Config settings() {
             return ConfigFactory.empty();

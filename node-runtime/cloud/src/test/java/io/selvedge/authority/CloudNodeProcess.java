@@ -4,7 +4,7 @@ package io.selvedge.authority;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -129,7 +129,7 @@ final class CloudNodeProcess implements AutoCloseable {
                     logWriter.flush();
                 }
             }
-        } catch (IOException | MalformedRecord truncated) {
+        } catch (IOException | MalformedRecordException truncated) {
             // The process was killed in the middle of a line.
         }
     }
@@ -141,7 +141,7 @@ final class CloudNodeProcess implements AutoCloseable {
         }
     }
 
-    private static SignedRecord record(String line) throws MalformedRecord {
+    private static SignedRecord record(String line) throws MalformedRecordException {
         return SignedRecord.parse(Bytes.ofHex(line.substring(CloudNodeMain.RECORD.length())));
     }
 }

@@ -5,13 +5,13 @@ package io.selvedge.authority;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.authority.clusterset.ClusterProfiles;
-import io.selvedge.authority.clusterset.ClusterRanges;
 import io.selvedge.authority.clusterset.ClusterSetState;
-import io.selvedge.authority.clusterset.JoinedMember;
+import io.selvedge.authority.clusterset.JoinedMemberCluster;
+import io.selvedge.authority.clusterset.LocalClusterProfileBuilder;
+import io.selvedge.authority.clusterset.MemberClusterRanges;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
@@ -437,7 +437,7 @@ class ClusterSetControllerTest {
             prefixes.add(Cidr.parse("10.101.%d.0/24".formatted(2 * i)));
         }
         var profile =
-                new ClusterProfile(
+                new MemberClusterProfile(
                         "",
                         "",
                         member.records.trust(member.view()).stream()
@@ -449,8 +449,8 @@ class ClusterSetControllerTest {
         host.receive(
                 List.of(
                         member.authority.sign(
-                                ClusterProfile.subject("shanghai"),
-                                new Scope.OfCluster("shanghai"),
+                                MemberClusterProfile.subject("shanghai"),
+                                new Scope.OfMemberCluster("shanghai"),
                                 new RecordVersion(9, 9),
                                 profile)));
         host.settle();
@@ -468,7 +468,8 @@ class ClusterSetControllerTest {
         leave();
         host.receive(
                 member.node.values().stream()
-                        .filter(record -> record.scope().equals(new Scope.OfCluster("shanghai")))
+                        .filter(record ->
+                                record.scope().equals(new Scope.OfMemberCluster("shanghai")))
                         .toList());
 
         member.join(host);
@@ -477,7 +478,8 @@ class ClusterSetControllerTest {
         leave();
         host.receive(
                 member.node.values().stream()
-                        .filter(record -> record.scope().equals(new Scope.OfCluster("shanghai")))
+                        .filter(record ->
+                                record.scope().equals(new Scope.OfMemberCluster("shanghai")))
                         .toList());
         member = new FakeClusterAuthority(temp.resolve("reinstalled"), "shanghai", 1);
         member.join(host);
@@ -515,7 +517,7 @@ class ClusterSetControllerTest {
         dropMemberRecords();
         host.restart(host.entities.history());
         assertThat(host.cluster("shanghai").connectors())
-                .extracting(ClusterProfile.Connector::ikeKey)
+                .extracting(MemberClusterProfile.Connector::ikeKey)
                 .containsExactly(member.grant("cloud1").ikeKey());
     }
 
@@ -549,15 +551,15 @@ class ClusterSetControllerTest {
         var successor = KeyFixtures.signer();
         var before = member.view();
         member.trust(2, successor);
-        var trust = ClusterProfiles.trustRecords(member.view(), member.node.values());
+        var trust = LocalClusterProfileBuilder.trustRecords(member.view(), member.node.values());
         dropMemberRecords();
         host.receive(
                 List.of(
                         successor.sign(
-                                ClusterProfile.subject("shanghai"),
-                                new Scope.OfCluster("shanghai"),
+                                MemberClusterProfile.subject("shanghai"),
+                                new Scope.OfMemberCluster("shanghai"),
                                 new RecordVersion(1, 2),
-                                ClusterProfiles.build(
+                                LocalClusterProfileBuilder.build(
                                         before, trust, ClusterSetIntent.NONE, Set.of(), left))));
         host.settle();
         return successor.key();
@@ -596,10 +598,10 @@ class ClusterSetControllerTest {
         member.join(host);
 
         assertThat(host.cluster("shanghai").connectors())
-                .extracting(ClusterProfile.Connector::ikeKey)
+                .extracting(MemberClusterProfile.Connector::ikeKey)
                 .containsExactly(member.grant("cloud1").ikeKey());
         assertThat(member.cluster("beijing").connectors())
-                .extracting(ClusterProfile.Connector::ikeKey)
+                .extracting(MemberClusterProfile.Connector::ikeKey)
                 .containsExactly(host.grant("cloud1").ikeKey());
     }
 
@@ -625,7 +627,7 @@ class ClusterSetControllerTest {
         assertConnected();
         assertThat(member.store.read().state().isMember()).isTrue();
         assertThat(host.store.read().state().activeMembers())
-                .extracting(JoinedMember::root)
+                .extracting(JoinedMemberCluster::root)
                 .containsExactly(member.root.key());
     }
 
@@ -730,7 +732,7 @@ class ClusterSetControllerTest {
                 .containsEntry("shanghai", ClusterSetView.LEFT);
         assertThat(host.store.read().state().members().values())
                 .singleElement()
-                .matches(JoinedMember::left);
+                .matches(JoinedMemberCluster::left);
 
         member.join(host);
         assertConnected();
@@ -789,8 +791,8 @@ class ClusterSetControllerTest {
                 .contains("244.0.0.0/6");
     }
 
-    private static ClusterRanges ranges(String name, String pods, String reserved) {
-        return new ClusterRanges(
+    private static MemberClusterRanges ranges(String name, String pods, String reserved) {
+        return new MemberClusterRanges(
                 name,
                 new TreeSet<>(List.of(Cidr.parse(pods))),
                 new TreeSet<>(List.of(Cidr.parse(reserved))));

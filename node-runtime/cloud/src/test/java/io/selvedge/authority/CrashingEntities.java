@@ -60,7 +60,7 @@ final class CrashingEntities implements InspectableReportSink, ReportSink {
     public CompletionStage<ReportAck> submit(Subject node, ReportMessage.FromNode message) {
         var command =
                 switch (message) {
-                    case ReportMessage.Hello hello ->
+                    case ReportMessage.OpenEpoch hello ->
                             new NodeCommand.OpenReportEpoch(hello, Instant.EPOCH);
                     case ReportMessage.Batch batch ->
                             new NodeCommand.AcceptReports(batch, Instant.EPOCH);

@@ -10,14 +10,14 @@ import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.api.SampleAuditHistory;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.membership.AkkaClusterManager;
-import io.selvedge.membership.ClusterSettings;
-import io.selvedge.membership.ClusterTimings;
+import io.selvedge.membership.AkkaClusterSettings;
+import io.selvedge.membership.AkkaClusterTimings;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.PathKind;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Role;
 import io.selvedge.model.Subject;
@@ -31,7 +31,7 @@ import io.selvedge.postgres.TestPostgresServer;
 import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.FromNode;
-import io.selvedge.wire.ReportMessage.Hello;
+import io.selvedge.wire.ReportMessage.OpenEpoch;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -195,7 +195,8 @@ class DatabaseOutageTest {
         }
 
         void run(ReportSink sink) {
-            while (!stopped && !(send(sink, new Hello(7, 0)) instanceof ReportAck.EpochOpened)) {
+            while (!stopped
+                    && !(send(sink, new OpenEpoch(7, 0)) instanceof ReportAck.EpochOpened)) {
                 pause();
             }
             while (!stopped) {
@@ -225,7 +226,7 @@ class DatabaseOutageTest {
             var cause = ReportCause.of("no " + number);
             var report =
                     number % BATCH == 0
-                            ? new Report.Tunnel(PEER, Stage.RELAYED, PathKind.RELAY, cause)
+                            ? new Report.Tunnel(PEER, TunnelStage.RELAYED, PathKind.RELAY, cause)
                             : new Report.Started(cause);
             return new TimestampedReport(Instant.EPOCH, new HybridTimestamp(number, 0), report);
         }
@@ -249,7 +250,7 @@ class DatabaseOutageTest {
                 "cloud1",
                 key,
                 journal,
-                new CloudAuthority.Api(
+                new CloudAuthority.ApiParameters(
                         ADDRESS,
                         freePort(),
                         stores(),
@@ -265,15 +266,15 @@ class DatabaseOutageTest {
 
     private AkkaClusterManager startManager(CloudAuthority authority) throws IOException {
         var settings =
-                new ClusterSettings(
+                new AkkaClusterSettings(
                         ADDRESS,
                         freePort(),
-                        ClusterSettings.CLOUD,
+                        AkkaClusterSettings.CLOUD,
                         new TreeSet<>(List.of(Role.CLOUD)),
                         stores());
         var manager =
                 AkkaClusterManager.start(
-                        settings, ClusterTimings.defaults(), () -> true, authority.component());
+                        settings, AkkaClusterTimings.defaults(), () -> true, authority.component());
         manager.update(List.of(ADDRESS));
         return manager;
     }

@@ -11,7 +11,7 @@ import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.report.ReportSinkContract;
 import io.selvedge.report.ReportAck.EpochOpened;
 import io.selvedge.report.ReportAck.Journaled;
-import io.selvedge.wire.ReportMessage.Hello;
+import io.selvedge.wire.ReportMessage.OpenEpoch;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -54,12 +54,12 @@ abstract class EntityReportSinkContract extends ReportSinkContract {
 
     @Test
     void resumesFromJournalAfterRestart() throws Exception {
-        assertThat(submit(new Hello(7, 0))).isEqualTo(new EpochOpened(1, 0, true));
+        assertThat(submit(new OpenEpoch(7, 0))).isEqualTo(new EpochOpened(1, 0, true));
         submit(batch(1, 1, 3));
         entities.restart();
         assertThat(submit(batch(1, 1, 3))).isEqualTo(new Journaled(1, 3));
         assertThat(submit(batch(1, 4, 5))).isEqualTo(new Journaled(1, 5));
-        assertThat(submit(new Hello(8, 1))).isEqualTo(new EpochOpened(2, 5, false));
+        assertThat(submit(new OpenEpoch(8, 1))).isEqualTo(new EpochOpened(2, 5, false));
         assertThat(journaled()).containsExactly(1L, 2L, 3L, 4L, 5L);
     }
 }

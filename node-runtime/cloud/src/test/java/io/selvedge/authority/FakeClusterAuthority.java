@@ -5,10 +5,10 @@ package io.selvedge.authority;
 import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.behavior.InMemoryEntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
-import io.selvedge.authority.clusterset.ClusterProfiles;
-import io.selvedge.authority.clusterset.ClusterRanges;
-import io.selvedge.authority.clusterset.JoinRangeAssigner;
-import io.selvedge.authority.clusterset.RemoteRangeCheck;
+import io.selvedge.authority.clusterset.ClusterSetRangeAssigner;
+import io.selvedge.authority.clusterset.LocalClusterProfileBuilder;
+import io.selvedge.authority.clusterset.MemberClusterRanges;
+import io.selvedge.authority.clusterset.RemoteClusterOverlapCheck;
 import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.authority.files.OfflineRootKey;
 import io.selvedge.authority.files.RegistrationStore;
@@ -26,7 +26,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecords;
-import io.selvedge.replication.trust.TrustedCluster;
+import io.selvedge.replication.trust.TrustedMemberCluster;
 import io.selvedge.replication.trust.View;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,8 +58,8 @@ final class FakeClusterAuthority {
     String fabricYaml;
     String moreYaml = "";
 
-    final ClusterSetRecords records =
-            new ClusterSetRecords(
+    final ClusterSetRecordLookup records =
+            new ClusterSetRecordLookup(
                     this::view, writer -> CompletableFuture.completedFuture(signedBy(writer)));
     private final EffectiveIntentBuilder manifests;
     private IntentReconciler reconciler;
@@ -157,7 +157,8 @@ final class FakeClusterAuthority {
             var loaded =
                     (IntentResult.Loaded)
                             manifests.update(
-                                    "test", RemoteRangeCheck.check(snapshot, view(), declared));
+                                    "test",
+                                    RemoteClusterOverlapCheck.check(snapshot, view(), declared));
             declared = loaded.intent().clusterSet();
             var keys = registrations.read();
             reconciler.recoverRecords(signedBy(authority.key()));
@@ -178,19 +179,22 @@ final class FakeClusterAuthority {
         } while (controller.isOutdated());
     }
 
-    ClusterRanges ranges() {
-        return ClusterRanges.of(Objects.requireNonNull(view().settings()).payload(), declared);
+    MemberClusterRanges ranges() {
+        return MemberClusterRanges.of(
+                Objects.requireNonNull(view().settings()).payload(), declared);
     }
 
-    ClusterRanges rangesAssignedBy(FakeClusterAuthority host) throws Exception {
+    MemberClusterRanges rangesAssignedBy(FakeClusterAuthority host) throws Exception {
         var state = host.store.read().state();
-        var assigner = new JoinRangeAssigner(side(), host.side(), state, host.declared, Map.of());
-        return ((JoinRangeAssigner.Assigned) assigner.assign()).ranges();
+        var assigner =
+                new ClusterSetRangeAssigner(side(), host.side(), state, host.declared, Map.of());
+        return ((ClusterSetRangeAssigner.Assigned) assigner.assign()).ranges();
     }
 
-    private JoinRangeAssigner.Side side() {
+    private ClusterSetRangeAssigner.ClusterAddresses side() {
         var settings = Objects.requireNonNull(view().settings()).payload();
-        return new JoinRangeAssigner.Side(ranges(), RemoteCidrLimits.of(settings, declared));
+        return new ClusterSetRangeAssigner.ClusterAddresses(
+                ranges(), RemoteCidrLimits.of(settings, declared));
     }
 
     /** Performs the steps of the join protocol, without its network part. */
@@ -198,8 +202,10 @@ final class FakeClusterAuthority {
         join(host, ranges());
     }
 
-    void join(FakeClusterAuthority host, ClusterRanges assigned) throws Exception {
-        var profile = ClusterProfiles.signForJoin(authority, name, view(), node.values(), declared);
+    void join(FakeClusterAuthority host, MemberClusterRanges assigned) throws Exception {
+        var profile =
+                LocalClusterProfileBuilder.signForJoin(
+                        authority, name, view(), node.values(), declared);
         host.store.update(state -> state.admit(assigned, root.key(), profile));
         host.settle();
         var reply = host.records.hostRecords();
@@ -222,11 +228,11 @@ final class FakeClusterAuthority {
         return node.values().stream()
                 .filter(record ->
                         record.scope() instanceof Scope.ClusterSet
-                                || record.scope() instanceof Scope.OfCluster)
+                                || record.scope() instanceof Scope.OfMemberCluster)
                 .toList();
     }
 
-    TrustedCluster cluster(String cluster) {
+    TrustedMemberCluster cluster(String cluster) {
         return Objects.requireNonNull(
                 view().clusterSet().clusters().get(cluster),
                 () -> view().clusterSet().problems().toString());
@@ -234,7 +240,7 @@ final class FakeClusterAuthority {
 
     Payload.NodeGrant grant(String nodeName) {
         return view().grants().values().stream()
-                .map(View.Trusted::payload)
+                .map(View.TrustedPayload::payload)
                 .filter(grant -> grant.name().equals(nodeName))
                 .findAny()
                 .orElseThrow();

@@ -8,11 +8,11 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.LocalEntityClient;
+import io.selvedge.actors.persistence.CloudNodeCountCheck;
 import io.selvedge.actors.persistence.Journal;
-import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.OfflineAuthorityRunner.Result.Enrolled;
-import io.selvedge.authority.clusterset.ClusterProfiles;
+import io.selvedge.authority.clusterset.LocalClusterProfileBuilder;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.authority.files.RegistrationStore;
@@ -24,7 +24,7 @@ import io.selvedge.intent.directory.ManifestDirectory;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.IntentHash;
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
@@ -32,7 +32,7 @@ import io.selvedge.model.IpFamily;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.replication.policy.PolicyPacker;
+import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecords;
@@ -308,7 +308,7 @@ class IntentControllerTest {
 
     private static List<String> policyIds(IntentReconciler reconciler) throws Exception {
         var policies =
-                PolicyPacker.unpackPolicies(
+                PolicyRecordPacker.unpackPolicies(
                         reconciler.publishedPolicies().stream()
                                 .flatMap(record -> record.decode().stream())
                                 .map(DecodedRecord::payload)
@@ -328,7 +328,7 @@ class IntentControllerTest {
                 "{ apiVersion: fabedge.io/v1alpha1, kind: Cluster, metadata: { name: shanghai } }");
         var member = new FakeClusterAuthority(temp.resolve("shanghai"), "shanghai", 1);
         var profile =
-                ClusterProfiles.signForJoin(
+                LocalClusterProfileBuilder.signForJoin(
                         member.authority,
                         "shanghai",
                         member.view(),
@@ -348,18 +348,19 @@ class IntentControllerTest {
                                     state.admit(member.ranges(), member.root.key(), profile));
                     await().atMost(Duration.ofSeconds(20))
                             .until(() -> admissions(reconciler).size() == 2);
-                    assertThat(admissions(reconciler)).noneMatch(ClusterAdmission::removed);
+                    assertThat(admissions(reconciler)).noneMatch(ClusterSetAdmission::removed);
 
                     Files.delete(manifest);
                     await().atMost(Duration.ofSeconds(20))
                             .until(() ->
                                     admissions(reconciler).stream()
-                                            .anyMatch(ClusterAdmission::removed));
+                                            .anyMatch(ClusterSetAdmission::removed));
                 });
     }
 
-    private static List<ClusterAdmission> admissions(IntentReconciler reconciler) throws Exception {
-        return SignedRecords.payloads(reconciler.published(), ClusterAdmission.class);
+    private static List<ClusterSetAdmission> admissions(IntentReconciler reconciler)
+            throws Exception {
+        return SignedRecords.payloads(reconciler.published(), ClusterSetAdmission.class);
     }
 
     private static JournalSettings journal(AuthorityDirectories directories) throws Exception {
@@ -388,7 +389,8 @@ class IntentControllerTest {
             TestBody body)
             throws Exception {
         var cores = new EntityFactory("beijing", RecordKeyFile.read(directories.key()));
-        var modeCheck = new JournalModeCheck("beijing", "cloud1", new TreeSet<>(List.of("cloud1")));
+        var modeCheck =
+                new CloudNodeCountCheck("beijing", "cloud1", new TreeSet<>(List.of("cloud1")));
         try (var journal = Journal.open(journal(directories), modeCheck);
                 var entities = new LocalEntityClient(journal, cores);
                 var controller =
@@ -396,7 +398,7 @@ class IntentControllerTest {
                                 directories,
                                 cores,
                                 entities,
-                                new ClusterSetRecords(
+                                new ClusterSetRecordLookup(
                                         () ->
                                                 View.of(
                                                         SignedRecords.decoded(stored),

@@ -9,9 +9,9 @@ import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.LocalEntityClient;
 import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.node.NodeEvent;
+import io.selvedge.actors.persistence.CloudNodeCountCheck;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalException;
-import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.serialization.JournalJacksonModule;
 import io.selvedge.model.Subject;
@@ -56,7 +56,7 @@ final class JournaledEntities implements InspectableReportSink, AutoCloseable {
         var journal =
                 Journal.open(
                         settings,
-                        new JournalModeCheck("beijing", "c1", new TreeSet<>(List.of("c1"))));
+                        new CloudNodeCountCheck("beijing", "c1", new TreeSet<>(List.of("c1"))));
         var signer = new RecordSigner(KEYS.privateKey(), KEYS.recordKey());
         var entities = new LocalEntityClient(journal, new EntityFactory("beijing", signer));
         return new Running(

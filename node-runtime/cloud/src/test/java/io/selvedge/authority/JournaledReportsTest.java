@@ -9,7 +9,7 @@ import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.disk.InMemoryFileStorage;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.PathKind;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.node.report.InMemoryReportSink;
@@ -141,7 +141,7 @@ class JournaledReportsTest {
                     var cause = ReportCause.of("no " + number);
                     return number % 2 == 0
                             ? new Report.Started(cause)
-                            : new Report.Tunnel(PEER, Stage.RELAYED, PathKind.RELAY, cause);
+                            : new Report.Tunnel(PEER, TunnelStage.RELAYED, PathKind.RELAY, cause);
                 })
                 .toList();
     }

@@ -59,7 +59,7 @@ final class KeyFixtures {
         var keys = IkeKeys.generate(random);
         var certificate =
                 issuer.issue(
-                        new CertificateAuthority.Holder("test", "node", node),
+                        new CertificateAuthority.CertificateSubject("test", "node", node),
                         keys.ikeKey(),
                         Instant.now(),
                         random);

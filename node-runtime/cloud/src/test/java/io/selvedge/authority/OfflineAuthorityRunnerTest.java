@@ -58,7 +58,7 @@ class OfflineAuthorityRunnerTest {
         assertThat(RecordBundleFile.read(file))
                 .extracting(OfflineAuthorityRunnerTest::grantee)
                 .containsExactlyInAnyOrder(
-                        "FabricSettings", "cloud1", "edge1", "PolicyIndex", "NodePods");
+                        "FabricSettings", "cloud1", "edge1", "PolicySnapshotIndex", "NodePods");
         assertThat(RecordBundleFile.read(file)).allMatch(new RecordVerifier());
     }
 

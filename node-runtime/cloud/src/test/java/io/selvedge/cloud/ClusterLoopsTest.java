@@ -4,9 +4,9 @@ package io.selvedge.cloud;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.enrollment.ClusterInvitations;
+import io.selvedge.enrollment.ClusterSetInvitations;
 import io.selvedge.enrollment.LoopbackCluster;
-import io.selvedge.join.ClusterToken;
+import io.selvedge.join.ClusterSetToken;
 import io.selvedge.kube.status.ClusterSetStatus;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,15 +28,15 @@ class ClusterLoopsTest {
 
     private LoopbackCluster host;
     private LoopbackCluster member;
-    private ClusterTokenReconciler tokens;
-    private ClusterJoinLoop loop;
+    private ClusterSetTokenReconciler tokens;
+    private ClusterSetJoinLoop loop;
 
     @BeforeEach
     void createClusters(@TempDir Path temp) throws IOException {
         host = new LoopbackCluster(temp.resolve("host"), "beijing", "10.244.0.0/16", now::get);
         member = new LoopbackCluster(temp.resolve("member"), "shanghai", "10.245.0.0/16", now::get);
-        tokens = new ClusterTokenReconciler(host.invitations());
-        loop = new ClusterJoinLoop(member.join(), secret::get);
+        tokens = new ClusterSetTokenReconciler(host.invitations());
+        loop = new ClusterSetJoinLoop(member.join(), secret::get);
     }
 
     @AfterEach
@@ -61,12 +61,15 @@ class ClusterLoopsTest {
         assertThat(step()).as("before the retry is due").isEqualTo("JoinFailed");
         now.set(now.get().plusSeconds(2));
         assertThat(step()).isEqualTo("Joined");
-        assertThat(ClusterObjectLoop.status(host.inventory().values(), "", "").ready().values())
+        assertThat(
+                        MemberClusterObjectLoop.status(host.inventory().values(), "", "")
+                                .ready()
+                                .values())
                 .map(ClusterSetStatus.Condition::reason)
                 .containsExactly("TunnelsDown");
 
         member.join().leave();
-        loop = new ClusterJoinLoop(member.join(), secret::get);
+        loop = new ClusterSetJoinLoop(member.join(), secret::get);
         assertThat(step()).isEqualTo("Left");
         secret.set(host.invite("shanghai").text());
         assertThat(step()).isEqualTo("Joined");
@@ -79,7 +82,8 @@ class ClusterLoopsTest {
         host.invitations().remove("shanghai");
         assertThat(joinedReason(host)).isEqualTo("Removed");
 
-        var status = ClusterObjectLoop.status(member.inventory().values(), "cluster-token", "");
+        var status =
+                MemberClusterObjectLoop.status(member.inventory().values(), "cluster-token", "");
         assertThat(Objects.requireNonNull(status.joined().get("shanghai")).message())
                 .contains("no connector reaches the host", "join again with a new token");
         assertThat(member.entry("shanghai").unreachableHostNote()).isEmpty();
@@ -98,19 +102,19 @@ class ClusterLoopsTest {
         objects.putAll(Map.of("shanghai", "a FabEdge token", "beijing", "another FabEdge token"));
         var first = reconcile();
         assertThat(objects).containsEntry("beijing", "another FabEdge token");
-        assertThat(ClusterToken.parse(first).cluster()).isEqualTo("shanghai");
+        assertThat(ClusterSetToken.parse(first).cluster()).isEqualTo("shanghai");
         assertThat(joinedReason(host)).isEqualTo("AwaitingJoin");
-        tokens = new ClusterTokenReconciler(host.invitations());
+        tokens = new ClusterSetTokenReconciler(host.invitations());
         assertThat(reconcile()).as("after a restart").isEqualTo(first);
 
         objects.put("shanghai", "");
         var second = reconcile();
         assertThat(second).as("after a user emptied the field").isNotEmpty().isNotEqualTo(first);
-        now.set(now.get().plus(ClusterInvitations.DEFAULT_VALIDITY));
+        now.set(now.get().plus(ClusterSetInvitations.DEFAULT_VALIDITY));
         var third = reconcile();
         assertThat(third).as("after the expiry").isNotEmpty().isNotEqualTo(second);
 
-        member.join().join(ClusterToken.parse(third));
+        member.join().join(ClusterSetToken.parse(third));
         assertThat(reconcile()).isEmpty();
         assertThat(reconcile()).isEmpty();
         host.invitations().remove("shanghai");
@@ -131,7 +135,7 @@ class ClusterLoopsTest {
     }
 
     private static String joinedReason(LoopbackCluster side) throws IOException {
-        var status = ClusterObjectLoop.status(side.inventory().values(), "cluster-token", "");
+        var status = MemberClusterObjectLoop.status(side.inventory().values(), "cluster-token", "");
         return Objects.requireNonNull(status.joined().get("shanghai")).reason();
     }
 }

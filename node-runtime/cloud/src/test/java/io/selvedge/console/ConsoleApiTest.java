@@ -10,7 +10,7 @@ import io.selvedge.actors.audit.AuditEventFactory;
 import io.selvedge.json.Json;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.testing.NodeCheckResults;
 import java.io.BufferedReader;
@@ -74,8 +74,8 @@ class ConsoleApiTest {
 
     @Test
     void showsCutOffSiteAsOnePartitionWhoseNodesAreUnresponsive() throws Exception {
-        console.report(0, 1, Stage.LOST, 10);
-        console.report(0, 2, Stage.LOST, 10);
+        console.report(0, 1, TunnelStage.LOST, 10);
+        console.report(0, 2, TunnelStage.LOST, 10);
 
         var overview = get("overview");
 
@@ -94,8 +94,8 @@ class ConsoleApiTest {
     void replaysPartitionThatLateReportsHaveConfirmed() throws Exception {
         for (int edge = 1; edge <= 2; edge++) {
             for (var end : List.of(0, edge)) {
-                console.report(end, edge - end, Stage.LOST, 10);
-                console.report(end, edge - end, Stage.ESTABLISHED, 15);
+                console.report(end, edge - end, TunnelStage.LOST, 10);
+                console.report(end, edge - end, TunnelStage.ESTABLISHED, 15);
             }
         }
         var during = "at=" + minute(12);
@@ -252,7 +252,7 @@ class ConsoleApiTest {
                             .iterator();
             assertThat(events.next()).isEqualTo("event: change");
 
-            console.report(1, 2, Stage.RELAYED, 19);
+            console.report(1, 2, TunnelStage.RELAYED, 19);
 
             assertThat(events.next()).isEqualTo("event: change");
             assertThat(Duration.ofNanos(System.nanoTime() - started))

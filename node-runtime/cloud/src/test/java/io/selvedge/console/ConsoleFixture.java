@@ -10,7 +10,7 @@ import io.selvedge.actors.audit.AuditEvent;
 import io.selvedge.actors.audit.AuditEventFactory;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.JdbcAuditRecorder;
-import io.selvedge.actors.audit.JdbcAuditReplay;
+import io.selvedge.actors.audit.JdbcAuditStatusReader;
 import io.selvedge.actors.audit.JdbcAuditTrail;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalException;
@@ -20,7 +20,7 @@ import io.selvedge.api.LiveFabricStatus;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Report;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.Role;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import java.io.IOException;
@@ -77,12 +77,12 @@ final class ConsoleFixture implements AutoCloseable {
         for (int edge = 1; edge <= 3; edge++) {
             write(events.declared(edge, "edge" + edge, edge < 3 ? "plant" : "shop", Role.EDGE, 0));
             health(edge, HealthChange.Level.HEALTHY, "no problem is known", 1);
-            report(0, edge, Stage.ESTABLISHED, 1);
-            report(edge, 0, Stage.ESTABLISHED, 1);
+            report(0, edge, TunnelStage.ESTABLISHED, 1);
+            report(edge, 0, TunnelStage.ESTABLISHED, 1);
         }
         health(0, HealthChange.Level.HEALTHY, "no problem is known", 1);
-        report(1, 2, Stage.ESTABLISHED, 1);
-        report(2, 1, Stage.ESTABLISHED, 1);
+        report(1, 2, TunnelStage.ESTABLISHED, 1);
+        report(2, 1, TunnelStage.ESTABLISHED, 1);
         Supplier<LiveFabricStatus> live = () -> new LiveFabricStatus(lastSeen, rejections, null);
         var api = new AuditApi(new JdbcAuditTrail(journal.reads()), now::get, live, this::diagnose);
         var granted =
@@ -101,10 +101,10 @@ final class ConsoleFixture implements AutoCloseable {
                         null);
         server =
                 new ConsoleServer(
-                        new ConsoleSources(
+                        new ConsoleDataSources(
                                 "beijing",
                                 "cloud1",
-                                new JdbcAuditReplay(journal.reads()),
+                                new JdbcAuditStatusReader(journal.reads()),
                                 live,
                                 api::line,
                                 this::diagnose,
@@ -121,7 +121,7 @@ final class ConsoleFixture implements AutoCloseable {
                 .formatted(request instanceof DiagnosticsRequest.Checks ? findings : "{}");
     }
 
-    void report(int reporter, int peer, Stage stage, double minute) throws SQLException {
+    void report(int reporter, int peer, TunnelStage stage, double minute) throws SQLException {
         write(events.reported(reporter, peer, stage, minute));
     }
 

@@ -10,7 +10,7 @@ import io.selvedge.actors.behavior.InMemoryEntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.authority.files.OfflineRootKey;
 import io.selvedge.dryrun.DryRunResult.Action;
-import io.selvedge.dryrun.DryRunResult.PairChange;
+import io.selvedge.dryrun.DryRunResult.FilterPairChange;
 import io.selvedge.dryrun.DryRunResult.ResourceChange;
 import io.selvedge.dryrun.DryRunResult.TunnelChange;
 import io.selvedge.model.AuthorityConstraints;
@@ -115,14 +115,14 @@ class DryRunTest {
                         new TunnelChange(Action.ADD, "n1", "n3", byRelay));
         assertThat(forecast.pairs())
                 .containsExactlyInAnyOrder(
-                        new PairChange(
+                        new FilterPairChange(
                                 Action.REMOVE,
                                 "n1",
                                 "n2",
                                 "10.0.1.0/24",
                                 "10.0.2.0/24",
                                 "community line"),
-                        new PairChange(
+                        new FilterPairChange(
                                 Action.ADD,
                                 "n1",
                                 "n3",

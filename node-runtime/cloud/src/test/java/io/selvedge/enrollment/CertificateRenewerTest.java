@@ -127,7 +127,10 @@ class CertificateRenewerTest {
         var previousCa = authority.issuer().certificate();
         var rollover = new CaRollover(authority);
         for (var step :
-                List.of(CaRollover.Step.ADD, CaRollover.Step.REISSUE, CaRollover.Step.DROP)) {
+                List.of(
+                        CaRollover.RolloverStep.ADD,
+                        CaRollover.RolloverStep.REISSUE,
+                        CaRollover.RolloverStep.DROP)) {
             rollover.start(now);
             unreachable.add("node1");
             assertThat(round()).containsExactly("node0");
@@ -138,7 +141,7 @@ class CertificateRenewerTest {
             losesReceipts = false;
             assertThat(round()).containsExactly("node1");
         }
-        assertThat(rollover.step()).isEqualTo(CaRollover.Step.NONE);
+        assertThat(rollover.step()).isEqualTo(CaRollover.RolloverStep.NONE);
         assertThat(round()).isEmpty();
         assertThat(TlsContexts.trusted(TlsStores.in(temp.resolve("node1"))))
                 .containsExactly(authority.issuer().certificate())

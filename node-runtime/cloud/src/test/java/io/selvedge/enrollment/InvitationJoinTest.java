@@ -325,7 +325,7 @@ class InvitationJoinTest {
     void repeatedRequestGetsSameResponse() throws IOException {
         var invitation = invite("edge1");
         var node = EnrollmentDirectoryBuilder.prepare(temp.resolve("edge1"), new SecureRandom());
-        var registrar = new JoinRegistrar(enrollment, now::get);
+        var registrar = new JoinRequestHandler(enrollment, now::get);
 
         var answer = registrar.admit(request(invitation, node, node)).text();
 
@@ -339,7 +339,7 @@ class InvitationJoinTest {
         var other = EnrollmentDirectoryBuilder.prepare(temp.resolve("other"), new SecureRandom());
 
         assertThatThrownBy(() ->
-                        new JoinRegistrar(enrollment, now::get)
+                        new JoinRequestHandler(enrollment, now::get)
                                 .admit(request(invitation, node, other)))
                 .hasMessageContaining("did not prove");
 

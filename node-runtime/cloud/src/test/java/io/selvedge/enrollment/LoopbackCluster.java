@@ -6,13 +6,13 @@ import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.DirectoryCopier;
 import io.selvedge.authority.clusterset.ClusterSetAssembler;
 import io.selvedge.authority.clusterset.ClusterSetState;
-import io.selvedge.join.ClusterToken;
+import io.selvedge.join.ClusterSetToken;
 import io.selvedge.join.JoinServerInfo;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
@@ -77,7 +77,7 @@ public final class LoopbackCluster implements AutoCloseable {
                 new NodeEnrollment(
                         new AuthorityDirectory(directory.resolve("authority")),
                         directory.resolve("intent"),
-                        (_, _) -> new GrantAwaiter.Published(publish(), List.of()));
+                        (_, _) -> new GrantAwaiter.PublishedRecords(publish(), List.of()));
         listener =
                 Objects.requireNonNull(
                         JoinListener.open(
@@ -134,12 +134,12 @@ public final class LoopbackCluster implements AutoCloseable {
         return server;
     }
 
-    public ClusterInvitations invitations() {
-        return new ClusterInvitations(enrollment.authority());
+    public ClusterSetInvitations invitations() {
+        return new ClusterSetInvitations(enrollment.authority());
     }
 
-    public ClusterJoin join() {
-        return new ClusterJoin(enrollment, clock);
+    public ClusterSetJoin join() {
+        return new ClusterSetJoin(enrollment, clock);
     }
 
     public ClusterSetState state() throws IOException {
@@ -180,17 +180,17 @@ public final class LoopbackCluster implements AutoCloseable {
     /**
      * Declares an empty Cluster, and returns its token after a round trip through the text form.
      */
-    public ClusterToken invite(String cluster) throws IOException {
+    public ClusterSetToken invite(String cluster) throws IOException {
         declare(cluster, "");
-        return ClusterToken.parse(
+        return ClusterSetToken.parse(
                 invitations().invite(cluster, server, null, clock.instant()).text());
     }
 
-    public SortedMap<String, ClusterInventoryEntry> inventory() throws IOException {
-        return ClusterInventory.read(enrollment, publish(), clock.instant());
+    public SortedMap<String, ClusterSetInventoryEntry> inventory() throws IOException {
+        return ClusterSetInventory.read(enrollment, publish(), clock.instant());
     }
 
-    public ClusterInventoryEntry entry(String cluster) throws IOException {
+    public ClusterSetInventoryEntry entry(String cluster) throws IOException {
         return Objects.requireNonNull(inventory().get(cluster));
     }
 
@@ -199,7 +199,8 @@ public final class LoopbackCluster implements AutoCloseable {
         if (!stalled.get()) {
             var state = state();
             records.addAll(state.remoteRecords());
-            var view = AuthorityRecords.view(SignedRecords.newest(records), authority.root());
+            var view =
+                    PublishedAuthorityRecords.view(SignedRecords.newest(records), authority.root());
             var planned =
                     ClusterSetAssembler.plan(
                             enrollment.effectiveIntent(),
@@ -220,16 +221,16 @@ public final class LoopbackCluster implements AutoCloseable {
         sequence += 2;
         var version = new RecordVersion(1, sequence);
         return switch (payload) {
-            case ClusterAdmission admission ->
+            case ClusterSetAdmission admission ->
                     signer.sign(
-                            ClusterAdmission.subject(name, admission.name()),
+                            ClusterSetAdmission.subject(name, admission.name()),
                             new Scope.ClusterSet(),
                             version,
                             payload);
-            case ClusterProfile _ ->
+            case MemberClusterProfile _ ->
                     signer.sign(
-                            ClusterProfile.subject(name),
-                            new Scope.OfCluster(name),
+                            MemberClusterProfile.subject(name),
+                            new Scope.OfMemberCluster(name),
                             version,
                             payload);
             default ->

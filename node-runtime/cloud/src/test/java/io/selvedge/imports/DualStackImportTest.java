@@ -35,7 +35,7 @@ class DualStackImportTest {
 
         assertThat(readyAddresses()).containsExactly("10.100.1.7", "10.102.1.7", "fd00:102:0:1::7");
         assertThat(fixture.tillImport().conflicts())
-                .extracting(ImportedService.Problem::reason)
+                .extracting(ImportedGlobalService.Problem::reason)
                 .containsExactly("IPFamilyConflict");
     }
 

@@ -8,26 +8,26 @@ import static io.selvedge.testing.TestCluster.SUZHOU;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterMembership;
-import io.selvedge.model.ClusterRoutes;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetExport;
+import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
-import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.RecordVersion;
+import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Planner;
+import io.selvedge.plan.service.DampedPeerState;
 import io.selvedge.plan.service.GlobalServiceFixture;
-import io.selvedge.plan.service.PeerLink;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.TrustedExports;
@@ -52,7 +52,7 @@ public final class ImportFixture {
     private static final long SINCE = 1_767_225_600;
 
     private final Map<Object, SignedRecord> records = new HashMap<>();
-    private final Map<Subject, PeerLink> links = new HashMap<>();
+    private final Map<Subject, DampedPeerState> links = new HashMap<>();
     private ImportPlanner planner = new ImportPlanner();
     private TrustedServices services = TrustedServices.NONE;
     private TrustedExports exports = TrustedExports.NONE;
@@ -70,13 +70,13 @@ public final class ImportFixture {
 
     /** Makes exactly the given clusters unreachable. */
     public void down(TestCluster... clusters) {
-        var routes = new TreeMap<String, ClusterRoutes.Route>();
+        var routes = new TreeMap<String, RemoteClusterRoutes.Route>();
         for (var cluster : List.of(BEIJING, SUZHOU)) {
             var state =
                     List.of(clusters).contains(cluster)
-                            ? ClusterRoutes.State.DOWN
-                            : ClusterRoutes.State.DIRECT;
-            routes.put(cluster.name(), new ClusterRoutes.Route(state, "cloud1", SINCE));
+                            ? RemoteClusterRoutes.State.DOWN
+                            : RemoteClusterRoutes.State.DIRECT;
+            routes.put(cluster.name(), new RemoteClusterRoutes.Route(state, "cloud1", SINCE));
         }
         var self = SHANGHAI.subject(0);
         store(
@@ -85,7 +85,7 @@ public final class ImportFixture {
                                 self,
                                 new Scope.OfNode(self),
                                 nextVersion(),
-                                new ClusterRoutes(routes)));
+                                new RemoteClusterRoutes(routes)));
     }
 
     /** Removes the records of the cluster set. */
@@ -94,8 +94,8 @@ public final class ImportFixture {
                 .removeIf(record ->
                         record.decode().stream()
                                 .anyMatch(each ->
-                                        each.payload() instanceof ClusterMembership
-                                                || each.payload() instanceof ClusterAdmission));
+                                        each.payload() instanceof ClusterSetMembership
+                                                || each.payload() instanceof ClusterSetAdmission));
     }
 
     /** Adds an IPv6 Service CIDR to the Fabric. */
@@ -135,24 +135,24 @@ public final class ImportFixture {
     }
 
     void connectorUnresponsive() {
-        links.put(SHANGHAI.subject(0), new PeerLink(PeerLink.State.DOWN, 0, 0));
+        links.put(SHANGHAI.subject(0), new DampedPeerState(DampedPeerState.State.DOWN, 0, 0));
     }
 
     void edgeDown() {
-        link(1, PeerLink.State.DOWN);
+        link(1, DampedPeerState.State.DOWN);
     }
 
-    void link(int node, PeerLink.State state) {
-        links.put(SHANGHAI.subject(node), new PeerLink(state, 0, 0));
+    void link(int node, DampedPeerState.State state) {
+        links.put(SHANGHAI.subject(node), new DampedPeerState(state, 0, 0));
     }
 
     /** Makes a node report on the pod of {@link #till(TestCluster, int, int)}. */
-    void report(int node, LocalPods.Claim claim, int address) {
+    void report(int node, LocalServicePods.ReportedState claim, int address) {
         var self = SHANGHAI.subject(node);
         var entry =
-                new LocalPods.Entry(
+                new LocalServicePods.Entry(
                         TILL, "till-0", SHANGHAI.pods(node).address(address), claim, 0, false);
-        var pods = new LocalPods(new TreeSet<>(List.of(entry)), false);
+        var pods = new LocalServicePods(new TreeSet<>(List.of(entry)), false);
         store(SHANGHAI.signer(node).sign(self, new Scope.OfNode(self), nextVersion(), pods));
     }
 
@@ -164,7 +164,7 @@ public final class ImportFixture {
                 List.of(IpAddress.parse("10.96.0.5")),
                 new TreeSet<>(List.of(new ServiceSpec.Port("http", "TCP", 80, targetPort, 0))),
                 0,
-                ServiceSpec.Distribution.EVEN,
+                ServiceSpec.TrafficDistribution.EVEN,
                 new TreeSet<>(
                         List.of(
                                 new ServiceSpec.Pod(
@@ -256,7 +256,7 @@ public final class ImportFixture {
     }
 
     /** Returns the current plan of {@link #TILL}. */
-    public ImportedService till() {
+    public ImportedGlobalService till() {
         update();
         return Objects.requireNonNull(planner.get(TILL));
     }

@@ -9,9 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.IpFamily;
-import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.plan.service.PeerLink;
+import io.selvedge.plan.service.DampedPeerState;
 import io.selvedge.testing.TestCluster;
 import java.util.Arrays;
 import java.util.List;
@@ -66,11 +66,13 @@ class ImportPlannerProperties {
             case 0 -> fixture.declare(till(SHANGHAI, node));
             case 1 -> fixture.export(SUZHOU, till(SUZHOU, node));
             case 2 -> fixture.down(flag ? new TestCluster[] {SUZHOU} : new TestCluster[0]);
-            case 3, 4 -> fixture.link(1, List.of(PeerLink.State.values()).get(choice % 4));
+            case 3, 4 -> fixture.link(1, List.of(DampedPeerState.State.values()).get(choice % 4));
             default ->
                     fixture.report(
                             node,
-                            flag ? LocalPods.Claim.GONE : LocalPods.Claim.READY,
+                            flag
+                                    ? LocalServicePods.ReportedState.GONE
+                                    : LocalServicePods.ReportedState.READY,
                             7 + choice / 4 % 2);
         }
     }

@@ -10,11 +10,11 @@ import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNullPointerException;
 
-import io.selvedge.imports.ImportedService.Exporter;
-import io.selvedge.imports.ImportedService.Problem;
-import io.selvedge.model.ClusterProfile;
+import io.selvedge.imports.ImportedGlobalService.Exporter;
+import io.selvedge.imports.ImportedGlobalService.Problem;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.ClusterSetFixture;
@@ -86,7 +86,7 @@ class ImportPlannerTest {
     void failsOverFromOwnClusterToZoneToRegion() {
         var old = SUZHOU.profile();
         var sameZone =
-                new ClusterProfile(
+                new MemberClusterProfile(
                         SHANGHAI.profile().zone(),
                         old.region(),
                         old.trust(),
@@ -167,7 +167,7 @@ class ImportPlannerTest {
                         till.clusterIps(),
                         till.ports(),
                         0,
-                        ServiceSpec.Distribution.EVEN,
+                        ServiceSpec.TrafficDistribution.EVEN,
                         till.pods(),
                         till.options()));
 

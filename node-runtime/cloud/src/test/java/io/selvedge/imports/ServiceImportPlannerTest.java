@@ -137,7 +137,7 @@ class ServiceImportPlannerTest {
                 .containsExactly(
                         "beijing [8080] serving", "beijing [8443] ready", "shanghai [8080] ready");
         assertThat(fixture.tillImport().conflicts())
-                .extracting(ImportedService.Problem::reason)
+                .extracting(ImportedGlobalService.Problem::reason)
                 .containsExactly("PortConflict");
     }
 
@@ -146,7 +146,7 @@ class ServiceImportPlannerTest {
         fixture.declare(service(SHANGHAI));
         var pending = fixture.tillImport();
         assertThat(pending.notReady())
-                .extracting(ImportedService.Problem::reason)
+                .extracting(ImportedGlobalService.Problem::reason)
                 .isEqualTo("Pending");
         var derived = fixture.planner().derivedServices().getFirst();
         assertThat(derived.name()).isEqualTo(DERIVED);
@@ -172,7 +172,7 @@ class ServiceImportPlannerTest {
 
         var planned = fixture.tillImport();
         assertThat(planned.notReady())
-                .extracting(ImportedService.Problem::reason)
+                .extracting(ImportedGlobalService.Problem::reason)
                 .isEqualTo("IPFamilyNotSupported");
         assertThat(planned.derived()).isNull();
         assertThat(planned.endpoints()).isEmpty();

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public interface ServiceTable extends AutoCloseable {
     /** Supplies Service frontends one at a time. */
     @FunctionalInterface
-    interface Frontends {
+    interface FrontendSource {
         void forEach(Consumer<ServiceFrontend> consumer);
     }
 
@@ -30,7 +30,7 @@ public interface ServiceTable extends AutoCloseable {
      * Performs a full synchronization: reads the current rules and applies the difference to the
      * given frontends.
      */
-    int sync(ServiceRulesNodeConfig baseConfig, Frontends all) throws IOException;
+    int sync(ServiceRulesNodeConfig baseConfig, FrontendSource all) throws IOException;
 
     /**
      * Replaces the frontends in {@code before} with those in {@code after}, without reading the

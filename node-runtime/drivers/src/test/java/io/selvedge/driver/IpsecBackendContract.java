@@ -16,7 +16,7 @@ import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.IpsecResource.OwnKey;
+import io.selvedge.plan.IpsecResource.LocalPrivateKey;
 import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
@@ -72,12 +72,13 @@ public abstract class IpsecBackendContract {
         apply(left(), LEFT_KEY.publicKey(), leftToRight());
 
         assertThat(HostResource.keys(left().observe()))
-                .containsExactly(leftToRight().key(), new OwnKey(LEFT_KEY.publicKey()).key());
+                .containsExactly(
+                        leftToRight().key(), new LocalPrivateKey(LEFT_KEY.publicKey()).key());
         assertThat(diff(left(), LEFT_KEY.publicKey(), leftToRight()).isEmpty()).isTrue();
 
         apply(left(), LEFT_KEY.publicKey());
         assertThat(HostResource.keys(left().observe()))
-                .containsExactly(new OwnKey(LEFT_KEY.publicKey()).key());
+                .containsExactly(new LocalPrivateKey(LEFT_KEY.publicKey()).key());
 
         left().apply(HostResourceDiff.between(left().observe(), new TreeMap<>()));
         assertThat(left().observe()).isEmpty();
@@ -95,7 +96,7 @@ public abstract class IpsecBackendContract {
 
     @Test
     void appliesRemainingResourcesWhenOneIsRejected() {
-        var unknownKey = new OwnKey(UNKNOWN_KEY);
+        var unknownKey = new LocalPrivateKey(UNKNOWN_KEY);
 
         assertThatThrownBy(
                         () -> {
@@ -255,7 +256,7 @@ public abstract class IpsecBackendContract {
         untilAsserted(() -> assertThat(noneEstablished(left())).isFalse());
         assertThat(left().listSas().getFirst().children())
                 .singleElement()
-                .returns(part, IkeSa.Child::remote);
+                .returns(part, IkeSa.ChildSa::remote);
 
         apply(right(), RIGHT_KEY.publicKey(), rightToLeft(LEFT_KEY.publicKey()));
         left().initiate(leftToRight());
@@ -335,13 +336,13 @@ public abstract class IpsecBackendContract {
     @Test
     void addsSecondChildSaToIkeSaAndRekeysIt() throws IOException {
         var all = cidrs("10.50.0.0/16", "100.71.0.0/16");
-        var out = leftToRight().withTransit(new IpsecResource.Selectors(LEFT, all));
+        var out = leftToRight().withTransit(new IpsecResource.TrafficSelectors(LEFT, all));
         apply(left(), LEFT_KEY.publicKey(), out);
         apply(
                 right(),
                 RIGHT_KEY.publicKey(),
                 rightToLeft(LEFT_KEY.publicKey())
-                        .withTransit(new IpsecResource.Selectors(all, LEFT)));
+                        .withTransit(new IpsecResource.TrafficSelectors(all, LEFT)));
         left().initiate(out);
         untilAsserted(() -> assertEstablished(left()));
 
@@ -364,7 +365,7 @@ public abstract class IpsecBackendContract {
         return left().listSas().stream()
                 .flatMap(each -> each.children().stream())
                 .filter(child -> child.remote().equals(remote))
-                .map(IkeSa.Child::id)
+                .map(IkeSa.ChildSa::id)
                 .toList();
     }
 
@@ -445,7 +446,7 @@ public abstract class IpsecBackendContract {
     protected static SortedMap<String, PlannedResource<IpsecResource>> desired(
             IkeKey key, Connection... connections) {
         var desired = new TreeMap<String, PlannedResource<IpsecResource>>();
-        desired.put(new OwnKey(key).key(), planned(new OwnKey(key)));
+        desired.put(new LocalPrivateKey(key).key(), planned(new LocalPrivateKey(key)));
         for (var connection : connections) {
             desired.put(connection.key(), planned(connection));
         }

@@ -56,8 +56,8 @@ public record Invitation(
                                         fields.bytes("secret")));
     }
 
-    static <T> T read(String token, Function<JoinFields, T> parser) {
-        if (token.strip().startsWith(ClusterToken.PREFIX)) {
+    static <T> T read(String token, Function<NameValueLines, T> parser) {
+        if (token.strip().startsWith(ClusterSetToken.PREFIX)) {
             throw new IllegalArgumentException(
                     "this token is for a cluster, not for a node: pass it to 'selvedge cluster"
                             + " join', or create a node invitation with 'selvedge invite'");
@@ -81,7 +81,7 @@ public record Invitation(
     }
 
     /** Returns the fields of a token, with the invited name in the given field. */
-    JoinFields fields(String nameField) {
+    NameValueLines fields(String nameField) {
         return new JoinServerInfo(fabric, addresses, serverFingerprint, root, authority, ca)
                 .fields()
                 .with(nameField, node)
@@ -89,16 +89,16 @@ public record Invitation(
                 .with("secret", secret);
     }
 
-    static JoinFields decode(String prefix, String token) {
+    static NameValueLines decode(String prefix, String token) {
         var compact = token.replaceAll("\\s", "");
         if (!compact.startsWith(prefix)) {
             throw new IllegalArgumentException("it does not start with " + prefix);
         }
         byte[] text = Base64.getUrlDecoder().decode(compact.substring(prefix.length()));
-        return JoinFields.parse(new String(text, StandardCharsets.UTF_8));
+        return NameValueLines.parse(new String(text, StandardCharsets.UTF_8));
     }
 
-    static String encode(String prefix, JoinFields fields) {
+    static String encode(String prefix, NameValueLines fields) {
         return prefix
                 + Base64.getUrlEncoder()
                         .withoutPadding()

@@ -39,7 +39,7 @@ public record JoinRequest(
      * @throws IllegalArgumentException if the text is malformed
      */
     public static JoinRequest parse(String text) {
-        var fields = JoinFields.parse(text);
+        var fields = NameValueLines.parse(text);
         return new JoinRequest(
                 fields.text("node"),
                 fields.bytes("secret"),
@@ -49,7 +49,7 @@ public record JoinRequest(
     }
 
     public String text() {
-        return JoinFields.empty()
+        return NameValueLines.empty()
                 .with("node", node)
                 .with("secret", secret)
                 .with("record-key", recordKey.bytes())

@@ -39,7 +39,7 @@ public record JoinResponse(
     /** Parses the format of {@link #text}. The content is not verified. */
     public static JoinResponse parse(String text) throws IOException {
         try {
-            var fields = JoinFields.parse(text);
+            var fields = NameValueLines.parse(text);
             return new JoinResponse(
                     Certificates.of(fields.bytes("certificate")),
                     Certificates.of(fields.bytes("authority")),
@@ -54,7 +54,7 @@ public record JoinResponse(
     }
 
     public String text() {
-        return JoinFields.empty()
+        return NameValueLines.empty()
                 .with("certificate", Certificates.der(certificate))
                 .with("authority", Certificates.der(authority))
                 .with("records", RecordBundleFile.content(records))

@@ -34,7 +34,7 @@ public record JoinServerInfo(
         return Invitation.read(text, JoinServerInfo::of);
     }
 
-    static JoinServerInfo of(JoinFields fields) {
+    static JoinServerInfo of(NameValueLines fields) {
         return new JoinServerInfo(
                 fields.text("fabric"),
                 List.of(fields.text("ask").split(",")),
@@ -55,8 +55,8 @@ public record JoinServerInfo(
                 node, fabric, addresses, serverFingerprint, expiresAt, root, authority, ca, secret);
     }
 
-    JoinFields fields() {
-        return JoinFields.empty()
+    NameValueLines fields() {
+        return NameValueLines.empty()
                 .with("fabric", fabric)
                 .with("ask", String.join(",", addresses))
                 .with("server", serverFingerprint)

@@ -12,7 +12,7 @@ import io.selvedge.driver.CpuPressure;
 import io.selvedge.driver.cni.CniDriver;
 import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.driver.ip.PodPinger;
-import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.driver.nft.NftDriver;
@@ -32,9 +32,9 @@ import io.selvedge.node.dns.PodDnsMonitor;
 import io.selvedge.node.install.DataFormatVersionCheck;
 import io.selvedge.node.install.SysctlBackup;
 import io.selvedge.node.metrics.MetricsServer;
-import io.selvedge.node.paths.PodActivity;
+import io.selvedge.node.paths.PodTrafficIdleTracker;
 import io.selvedge.node.paths.ProbeCounts;
-import io.selvedge.node.paths.ProbeRate;
+import io.selvedge.node.paths.ProbeRateController;
 import io.selvedge.node.reconcile.FileWatch;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
@@ -84,7 +84,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
     private final ActorSystem<NodeGuardian.Message> agent;
     private final LineServer status;
     private final MetricsServer http;
-    private final ClusterStarter cluster;
+    private final AkkaClusterStarter cluster;
     private final KernelMonitor kernel;
     private final FileWatch files;
     private final StatusRegistry statusRegistry;
@@ -96,7 +96,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
             ActorSystem<NodeGuardian.Message> agent,
             LineServer status,
             MetricsServer http,
-            ClusterStarter cluster,
+            AkkaClusterStarter cluster,
             KernelMonitor kernel,
             FileWatch files,
             StatusRegistry statusRegistry,
@@ -174,9 +174,9 @@ public final class Node implements LivenessCheck, AutoCloseable {
                 });
         var ledger = new DriverOperationCounter(reporting::operation);
         var host = new CommandRunner(List.of());
-        var pods = new PodPinger(host, new ProbeNamespace(host, settings.probeNamespace()));
+        var pods = new PodPinger(host, new ProbePodNamespace(host, settings.probeNamespace()));
         var cluster =
-                new ClusterStarter(settings, identity, statusRegistry, PRESSURE::isHigh, pods);
+                new AkkaClusterStarter(settings, identity, statusRegistry, PRESSURE::isHigh, pods);
         if (!identity.grant()
                 .isConnector()) { // connectors write no tunnel failure logs, which would duplicate
             // those of thousands of edge nodes
@@ -212,7 +212,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
                         settings.dns(), settings.dataDir(), statusRegistry, dnsFallback, podDns);
         var daemons = IkeDaemons.of(settings, identity, why -> reporting.repaired("ipsec", why));
         daemons.watch(kernel);
-        var activity = new PodActivity(MonotonicClock::nowMillis);
+        var activity = new PodTrafficIdleTracker(MonotonicClock::nowMillis);
         var uplinks =
                 identity.grant().isEdge()
                         ? new UplinkController(settings, kernel::changes, statusRegistry, activity)
@@ -230,7 +230,8 @@ public final class Node implements LivenessCheck, AutoCloseable {
                         kernel,
                         dns,
                         probes,
-                        new ProbeRate(MonotonicClock::nowMillis, PRESSURE::isHigh, activity),
+                        new ProbeRateController(
+                                MonotonicClock::nowMillis, PRESSURE::isHigh, activity),
                         activity,
                         ServicesWiring.podWatch(settings));
         long started = System.nanoTime();
@@ -316,7 +317,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
 
     /** Returns the response to one request line on the node's socket. */
     static String answer(
-            String line, NodeStatusBuilder status, MetricsServer http, ClusterStarter cluster) {
+            String line, NodeStatusBuilder status, MetricsServer http, AkkaClusterStarter cluster) {
         if (MetricsServer.isRequest(line)) {
             return http.answer(line);
         }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
-import io.selvedge.membership.ClusterComponent;
+import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface NodeAuthority extends AutoCloseable {
     /** Returns the authority's component, which runs in this node's Akka cluster member. */
-    ClusterComponent component();
+    AkkaClusterComponent component();
 
     /** Returns the sink for node reports, which works while the Akka cluster member is running. */
     ReportSink reports();
@@ -88,7 +88,7 @@ public interface NodeAuthority extends AutoCloseable {
      * @param records looks up the authority's records that the node agent stores
      * @param publish receives the records that the local entities publish; does not block
      */
-    record Host(
+    record NodeServices(
             NodeIdentity identity,
             Supplier<View> view,
             Supplier<@Nullable ServiceDnsSnapshot> services,
@@ -108,7 +108,7 @@ public interface NodeAuthority extends AutoCloseable {
          *     and a retry may succeed
          * @throws IllegalArgumentException if a setting is invalid; the message names the setting
          */
-        NodeAuthority open(NodeSettings settings, Host host) throws IOException;
+        NodeAuthority open(NodeSettings settings, NodeServices host) throws IOException;
 
         static Optional<Provider> find() {
             return ServiceLoader.load(Provider.class).findFirst();

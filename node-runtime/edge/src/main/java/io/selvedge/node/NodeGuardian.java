@@ -23,7 +23,7 @@ import io.selvedge.node.policy.PolicyActor;
 import io.selvedge.node.replication.ReplicationActor;
 import io.selvedge.node.report.ReportsActor;
 import io.selvedge.node.services.ServicesActor;
-import io.selvedge.node.status.ChangeLatencies;
+import io.selvedge.node.status.ChangeLatencyTracker;
 import io.selvedge.node.uplinks.UplinksActor;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.record.SignedRecord;
@@ -62,7 +62,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
      * Provides the behaviors of the guardian's child actors, and the callbacks for effects that no
      * actor handles. The child actors send their events to the given {@code core} consumer.
      */
-    interface Wiring {
+    interface ChildActorFactory {
         Behavior<ReplicationActor.Command> replication(Consumer<NodeInput> core);
 
         Behavior<NodeEffect.Reconcile> reconciler(Consumer<NodeInput> core);
@@ -86,7 +86,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
         /**
          * Returns the tracker that measures the time from a change to its application on the host.
          */
-        ChangeLatencies changes();
+        ChangeLatencyTracker changes();
 
         /**
          * Called with the cause when no plan can be computed from the view, and with null when
@@ -116,7 +116,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
 
     private final TimerScheduler<Message> timers;
     private final NodeCore core;
-    private final Wiring wiring;
+    private final ChildActorFactory wiring;
     private final ActorRef<ReplicationActor.Command> replication;
     private final ActorRef<NodeEffect.Reconcile> reconciler;
     private final ActorRef<PathsActor.Command> paths;
@@ -129,7 +129,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
             ActorContext<Message> context,
             TimerScheduler<Message> timers,
             NodeCore core,
-            Wiring wiring) {
+            ChildActorFactory wiring) {
         super(context);
         this.timers = timers;
         this.core = core;
@@ -150,10 +150,10 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
             var _ = context.spawn(supervised(uplinks, self), "uplinks", blocking);
         }
         timers.startTimerWithFixedDelay(
-                new InputReceived(new NodeInput.PublishDue()), NodeCore.REPUBLISH_INTERVAL);
+                new InputReceived(new NodeInput.RepublishDue()), NodeCore.REPUBLISH_INTERVAL);
     }
 
-    static Behavior<Message> create(NodeCore core, Wiring wiring) {
+    static Behavior<Message> create(NodeCore core, ChildActorFactory wiring) {
         return Behaviors.setup(context ->
                 Behaviors.withTimers(timers -> new NodeGuardian(context, timers, core, wiring)));
     }
@@ -241,7 +241,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
             case NodeEffect.UpdateServices update ->
                     services().tell(new ServicesActor.Update(update));
             case NodeEffect.PublishLocalRecord(var payload) ->
-                    replication.tell(new ReplicationActor.PublishOwn(payload));
+                    replication.tell(new ReplicationActor.PublishLocalRecord(payload));
             case NodeEffect.PublishExports(var parts) ->
                     replication.tell(new ReplicationActor.PublishExports(parts));
             case NodeEffect.SetRemoteConnectors(var reachable) ->
@@ -251,7 +251,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
             case NodeEffect.SetPathMtu(var peer, var mtu) ->
                     paths.tell(new PathsActor.SetPathMtu(peer, mtu));
             case NodeEffect.RecordForwardingProbe(var connector, var answered) ->
-                    paths.tell(new PathsActor.PodsProbed(connector, answered));
+                    paths.tell(new PathsActor.PodNetworkProbed(connector, answered));
             case NodeEffect.RecheckPaths _ -> paths.tell(new PathsActor.RecheckRoutes());
             case NodeEffect.RecheckPath(var peer) -> paths.tell(new PathsActor.RecheckPath(peer));
             case NodeEffect.AnnounceRelayFallback(var peer) ->
@@ -261,16 +261,17 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
                 reports.tell(new ReportsActor.AddressAssigned(address));
             }
             case NodeEffect.SetReachablePeers(var peers) -> {
-                replication.tell(new ReplicationActor.UpdateReachable(peers));
-                reports.tell(new ReportsActor.UpdateReachable(peers));
+                replication.tell(new ReplicationActor.UpdateReachablePeers(peers));
+                reports.tell(new ReportsActor.UpdateReachablePeers(peers));
             }
             case NodeEffect.SetObservedEndpoints(var peers) ->
                     replication.tell(new ReplicationActor.EndpointsObserved(peers));
-            case NodeEffect.Publish(var records) ->
+            case NodeEffect.PublishAuthorityRecords(var records) ->
                     replication.tell(new ReplicationActor.Publish(records));
             case NodeEffect.UpdateView(var view) -> reports.tell(new ReportsActor.UpdateView(view));
             case NodeEffect.EnqueueReports(var update) -> wiring.report(update);
-            case NodeEffect.JoinCluster(var view) -> wiring.cluster(view, getContext().getSelf());
+            case NodeEffect.JoinAkkaCluster(var view) ->
+                    wiring.cluster(view, getContext().getSelf());
         }
     }
 

@@ -11,15 +11,15 @@ import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.driver.ip.PathRouteDriver;
-import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.HostNatRulesDriver;
-import io.selvedge.driver.nft.NftAlarm;
-import io.selvedge.driver.nft.NftBlockedPorts;
+import io.selvedge.driver.nft.NftBlockedPortRecorder;
 import io.selvedge.driver.nft.NftDriver;
+import io.selvedge.driver.nft.NftQuotaAlarm;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.NodeAddressNatRules;
-import io.selvedge.driver.nft.TunnelPolicer;
+import io.selvedge.driver.nft.TunnelRateLimiter;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Report;
 import io.selvedge.node.cluster.PeerRecoveryListener;
@@ -34,9 +34,9 @@ import io.selvedge.node.paths.IcmpProber;
 import io.selvedge.node.paths.IcmpProber.Purpose;
 import io.selvedge.node.paths.PathController;
 import io.selvedge.node.paths.PathsActor;
-import io.selvedge.node.paths.PodActivity;
+import io.selvedge.node.paths.PodTrafficIdleTracker;
 import io.selvedge.node.paths.ProbeCounts;
-import io.selvedge.node.paths.ProbeRate;
+import io.selvedge.node.paths.ProbeRateController;
 import io.selvedge.node.paths.UdpIkeProber;
 import io.selvedge.node.policy.PolicyActor;
 import io.selvedge.node.reconcile.ReconcileActor;
@@ -48,14 +48,14 @@ import io.selvedge.node.services.PodWatch;
 import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.status.ChangeLatencies;
-import io.selvedge.node.status.ConfigFaults;
+import io.selvedge.node.status.ChangeLatencyTracker;
+import io.selvedge.node.status.ConfigFaultReporter;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.uplinks.UplinkController;
 import io.selvedge.node.uplinks.UplinksActor;
-import io.selvedge.paths.ClusterProbe;
+import io.selvedge.paths.RemoteClusterProbeKind;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Plan;
 import io.selvedge.replication.trust.View;
@@ -79,16 +79,16 @@ record NodeWiring(
         StatusRegistry statusRegistry,
         DriverOperationCounter ledger,
         ReportWiring reporting,
-        ClusterStarter cluster,
+        AkkaClusterStarter cluster,
         IkeDaemons daemons,
         @Nullable UplinkController uplinks,
         KernelMonitor kernel,
         DnsController dns,
         ProbeCounts probes,
-        ProbeRate probeRate,
-        PodActivity activity,
+        ProbeRateController probeRate,
+        PodTrafficIdleTracker activity,
         PodWatch pods)
-        implements NodeGuardian.Wiring {
+        implements NodeGuardian.ChildActorFactory {
     @Override
     public Behavior<ReplicationActor.Command> replication(Consumer<NodeInput> core) {
         return ReplicationActor.create(
@@ -105,7 +105,7 @@ record NodeWiring(
                         commands,
                         HostNetworkSettings.sysctls(),
                         forwarders,
-                        new ProbeNamespace(commands, settings.probeNamespace()),
+                        new ProbePodNamespace(commands, settings.probeNamespace()),
                         kernel::routingRevision);
         var nft = new NftDriver(commands, kernel::nftablesRevision);
         var cni =
@@ -163,13 +163,14 @@ record NodeWiring(
                         probers(Purpose.PATH, probeRate),
                         probers(
                                 Purpose.CONNECTOR,
-                                new ProbeRate(MonotonicClock::nowMillis, () -> false, activity)),
+                                new ProbeRateController(
+                                        MonotonicClock::nowMillis, () -> false, activity)),
                         kind ->
                                 probers(
-                                        kind == ClusterProbe.SLOW
+                                        kind == RemoteClusterProbeKind.SLOW
                                                 ? Purpose.IDLE_CLUSTER
                                                 : Purpose.CLUSTER,
-                                        new ProbeRate(MonotonicClock::nowMillis)),
+                                        new ProbeRateController(MonotonicClock::nowMillis)),
                         UdpIkeProber::new,
                         reflected ->
                                 new HostNatTraversal(
@@ -181,7 +182,7 @@ record NodeWiring(
                 MonotonicClock::nowMillis);
     }
 
-    private PathController.ProberFactory probers(Purpose use, ProbeRate rate) {
+    private PathController.ProberFactory probers(Purpose use, ProbeRateController rate) {
         return (source, tos, listener) ->
                 new IcmpProber(
                         new SocketPinger(new CommandRunner(List.of())),
@@ -196,14 +197,14 @@ record NodeWiring(
     public Behavior<HealthActor.Command> health(Consumer<NodeInput> core) {
         var host = new CommandRunner(List.of());
         if (identity.grant().isConnector()) {
-            armAlarm(NftAlarm.UNRELAYED, new RelayDropTracer(host, statusRegistry.problems()));
+            armAlarm(NftQuotaAlarm.UNRELAYED, new RelayDropTracer(host, statusRegistry.problems()));
         } else if (identity.grant().isEdge()) {
-            activity.monitoredIf(armAlarm(NftAlarm.TRAFFIC, activity::record)::isInstalled);
+            activity.monitoredIf(armAlarm(NftQuotaAlarm.TRAFFIC, activity::record)::isInstalled);
         }
         return HealthActor.create(
                 new HealthActor.Dependencies(
                         host,
-                        new ProbeNamespace(host, settings.probeNamespace()).inside(),
+                        new ProbePodNamespace(host, settings.probeNamespace()).inside(),
                         (where, source, near, listener) ->
                                 new IcmpProber(
                                         new SocketPinger(where),
@@ -212,11 +213,11 @@ record NodeWiring(
                                         near ? Purpose.IN_CLOUD : Purpose.HEALTH,
                                         probes.counting(Purpose.HEALTH, listener),
                                         near
-                                                ? new ProbeRate(MonotonicClock::nowMillis)
+                                                ? new ProbeRateController(MonotonicClock::nowMillis)
                                                 : probeRate),
                         UdpIkeProber::new,
                         kernel::onForeignRule,
-                        listener -> armAlarm(NftAlarm.UNANSWERED, listener),
+                        listener -> armAlarm(NftQuotaAlarm.UNANSWERED, listener),
                         probeRate::startFastMode,
                         Node.PRESSURE::isHigh,
                         activity::isIdle,
@@ -241,7 +242,7 @@ record NodeWiring(
         var portConnections = new AtomicLong();
         kernel.onQuotaDepleted(
                 NftTableName.MONITOR.shortName(),
-                NftBlockedPorts.QUOTA,
+                NftBlockedPortRecorder.QUOTA,
                 () -> {
                     portConnections.incrementAndGet();
                     statusRegistry.notifyChange();
@@ -249,7 +250,7 @@ record NodeWiring(
         return new HostChecks(
                 new HostChecks.Dependencies(
                         host,
-                        new ProbeNamespace(host, settings.probeNamespace()).inside(),
+                        new ProbePodNamespace(host, settings.probeNamespace()).inside(),
                         kernel::foreignRuleChanges,
                         kernel::changes,
                         portConnections::get,
@@ -259,7 +260,7 @@ record NodeWiring(
                         statusRegistry));
     }
 
-    private NftAlarm.Armed armAlarm(NftAlarm alarm, Runnable listener) {
+    private NftQuotaAlarm.ArmedAlarm armAlarm(NftQuotaAlarm alarm, Runnable listener) {
         var armed =
                 alarm.arm(
                         new CommandRunner(List.of()), () -> statusRegistry.host().plan(), listener);
@@ -281,12 +282,12 @@ record NodeWiring(
     }
 
     private Consumer<NodeInput> policer() {
-        var policer = new TunnelPolicer(new CommandRunner(List.of()));
+        var policer = new TunnelRateLimiter(new CommandRunner(List.of()));
         return input -> {
             if (input instanceof NodeInput.PathsObserved(var plan, var observed, _)) {
                 statusRegistry.floodDetector().takeOffenders().forEach(policer::throttle);
                 policer.check(() -> observed.relayChildren(plan), MonotonicClock.nowMillis());
-                statusRegistry.publish(new StatusRegistry.Throttled(policer.throttledNodes()));
+                statusRegistry.publish(new StatusRegistry.ThrottledPeers(policer.throttledNodes()));
             }
         };
     }
@@ -302,7 +303,7 @@ record NodeWiring(
     }
 
     @Override
-    public ChangeLatencies changes() {
+    public ChangeLatencyTracker changes() {
         return statusRegistry.changeLatencies();
     }
 
@@ -316,8 +317,8 @@ record NodeWiring(
         faults().checkUnderlay(prefixes);
     }
 
-    private ConfigFaults faults() {
-        return new ConfigFaults(statusRegistry.problems());
+    private ConfigFaultReporter faults() {
+        return new ConfigFaultReporter(statusRegistry.problems());
     }
 
     @Override

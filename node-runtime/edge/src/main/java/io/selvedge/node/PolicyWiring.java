@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
-import io.selvedge.driver.AttachmentSource;
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.PodAttachmentSource;
 import io.selvedge.driver.PolicyTable;
 import io.selvedge.driver.ip.KernelMonitor;
-import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.policy.NftPolicyTable;
-import io.selvedge.driver.pods.HostAttachmentSource;
+import io.selvedge.driver.pods.HostPodAttachmentSource;
 import io.selvedge.node.policy.PolicyActor;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.PolicyState;
@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /** Provides the host's drivers for network policies. */
-record PolicyWiring(NodeSettings settings, KernelMonitor kernel) implements PolicyActor.Host {
+record PolicyWiring(NodeSettings settings, KernelMonitor kernel) implements PolicyActor.HostAccess {
     private static final Duration DECISION_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration DECISION_POLL_INTERVAL = Duration.ofMillis(10);
 
@@ -32,7 +32,7 @@ record PolicyWiring(NodeSettings settings, KernelMonitor kernel) implements Poli
         // netfilter settings.
         kernel.onLinkChange(link -> {
             portsChanged.run();
-            if (link.equals(ProbeNamespace.VETH_NAME) || link.equals(settings.cniBridge())) {
+            if (link.equals(ProbePodNamespace.VETH_NAME) || link.equals(settings.cniBridge())) {
                 touched.run();
             }
         });
@@ -40,12 +40,12 @@ record PolicyWiring(NodeSettings settings, KernelMonitor kernel) implements Poli
     }
 
     @Override
-    public AttachmentSource openAttachments() throws IOException {
-        return new HostAttachmentSource(
+    public PodAttachmentSource openAttachments() throws IOException {
+        return new HostPodAttachmentSource(
                 new CommandRunner(List.of()),
                 settings.cniIpamDir(),
                 settings.services().cniResults(),
-                ProbeNamespace.VETH_NAME);
+                ProbePodNamespace.VETH_NAME);
     }
 
     /**

@@ -62,7 +62,7 @@ class InvitationTest {
     void omitsSecretFromToString() {
         var request =
                 new JoinRequest("edge9", bytes(5, 16), INVITATION.root(), bytes(6, 8), bytes(7, 8));
-        assertThat(INVITATION + " " + request + " " + JoinFields.parse(request.text()))
+        assertThat(INVITATION + " " + request + " " + NameValueLines.parse(request.text()))
                 .doesNotContain(bytes(5, 16).hex())
                 .doesNotContain("BQUF");
         assertThat(JoinRequest.parse(request.text())).isEqualTo(request);

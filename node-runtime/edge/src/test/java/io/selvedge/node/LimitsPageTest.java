@@ -4,13 +4,13 @@ package io.selvedge.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.ratelimit.TokenBucketRate;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.service.ExportLimits;
+import io.selvedge.replication.service.ExportLimitCheck;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,16 +71,18 @@ class LimitsPageTest {
                 .containsEntry("Cluster profile", numbers(RecordQuota.PROFILES))
                 .containsEntry("Own exports", numbers(RecordQuota.OWN_EXPORTS))
                 .containsEntry("Remote exports", numbers(RecordQuota.remoteExports(1)))
-                .containsEntry("Imported backends", List.of((long) ExportLimits.MAX_BACKENDS))
-                .containsEntry("Admitted pod CIDRs", List.of((long) ClusterAdmission.MAX_POD_CIDRS))
-                .containsEntry("Blocked CIDRs", List.of((long) ClusterAdmission.MAX_BLOCKED_CIDRS))
+                .containsEntry("Imported backends", List.of((long) ExportLimitCheck.MAX_BACKENDS))
                 .containsEntry(
-                        "Processed admissions", List.of((long) ClusterAdmission.MAX_CLUSTERS))
+                        "Admitted pod CIDRs", List.of((long) ClusterSetAdmission.MAX_POD_CIDRS))
+                .containsEntry(
+                        "Blocked CIDRs", List.of((long) ClusterSetAdmission.MAX_BLOCKED_CIDRS))
+                .containsEntry(
+                        "Processed admissions", List.of((long) ClusterSetAdmission.MAX_CLUSTERS))
                 .containsEntry(
                         "Profile prefixes",
                         List.of(
-                                (long) ClusterProfile.MAX_CLOUD_PREFIXES,
-                                (long) ClusterProfile.MAX_EDGE_PREFIXES))
+                                (long) MemberClusterProfile.MAX_CLOUD_PREFIXES,
+                                (long) MemberClusterProfile.MAX_EDGE_PREFIXES))
                 .containsEntry("Authority key", numbers(RecordQuota.AUTHORITY));
     }
 

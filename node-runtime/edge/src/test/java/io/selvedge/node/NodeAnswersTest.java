@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ip.PodPinger;
-import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.node.diagnostics.NodeStatusBuilder;
 import io.selvedge.node.metrics.MetricsServer;
@@ -66,12 +66,12 @@ class NodeAnswersTest {
         var commands = new CommandRunner(List.of());
         var identity = new SmallFabric("127.0.88.0/24", 1).identity(1, directory);
         try (var cluster =
-                new ClusterStarter(
+                new AkkaClusterStarter(
                         NodeSettings.load(file),
                         identity,
                         statusRegistry,
                         () -> false,
-                        new PodPinger(commands, new ProbeNamespace(commands, "none")))) {
+                        new PodPinger(commands, new ProbePodNamespace(commands, "none")))) {
             return Node.answer(line, status, http, cluster);
         }
     }

@@ -25,7 +25,7 @@ import io.selvedge.node.policy.PolicyActor;
 import io.selvedge.node.replication.ReplicationActor;
 import io.selvedge.node.report.ReportsActor;
 import io.selvedge.node.services.ServicesActor;
-import io.selvedge.node.status.ChangeLatencies;
+import io.selvedge.node.status.ChangeLatencyTracker;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.node.uplinks.UplinksActor;
@@ -60,7 +60,7 @@ class NodeGuardianTest {
     private final List<Report> reported = new CopyOnWriteArrayList<>();
     private final AtomicReference<StatusRegistry.ViewAndPlan> decided = new AtomicReference<>();
     private final TestProbe<PolicyActor.Command> policies = kit.createTestProbe();
-    private final ChangeLatencies changes = new ChangeLatencies(() -> false);
+    private final ChangeLatencyTracker changes = new ChangeLatencyTracker(() -> false);
     private final SmallFabric smallFabric = new SmallFabric("127.0.85.0/24", 2);
 
     @AfterEach
@@ -196,7 +196,7 @@ class NodeGuardianTest {
     }
 
     /** Replaces the guardian's child actors with test probes. */
-    private final class ProbeChildren implements NodeGuardian.Wiring {
+    private final class ProbeChildren implements NodeGuardian.ChildActorFactory {
         @Override
         public Behavior<ReplicationActor.Command> replication(Consumer<NodeInput> core) {
             return forward(fabric);
@@ -244,7 +244,7 @@ class NodeGuardianTest {
         }
 
         @Override
-        public ChangeLatencies changes() {
+        public ChangeLatencyTracker changes() {
             return changes;
         }
 

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.node.LivenessCheck;
-import io.selvedge.node.status.Heartbeats;
+import io.selvedge.node.status.ComponentHeartbeats;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -24,7 +24,7 @@ class WatchdogTest {
     private static final Duration HANG_TIMEOUT = Duration.ofMinutes(1);
 
     private long now;
-    private final Heartbeats heartbeats = new Heartbeats(() -> now);
+    private final ComponentHeartbeats heartbeats = new ComponentHeartbeats(() -> now);
     private final CompletableFuture<Void> begun = new CompletableFuture<>();
     private final List<String> systemd = new ArrayList<>();
     private final List<String> exitReasons = new ArrayList<>();

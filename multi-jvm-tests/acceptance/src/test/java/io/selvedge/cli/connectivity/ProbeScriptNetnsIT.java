@@ -166,7 +166,7 @@ class ProbeScriptNetnsIT {
                                 "pod",
                                 "bash",
                                 "-c",
-                                ProbeObjects.SCRIPT,
+                                ProbeKubernetesObjects.SCRIPT,
                                 "probe"),
                         Stream.of(arguments))
                 .toArray(String[]::new);

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
-import io.selvedge.cli.connectivity.ConnectivityFacts.Host;
+import io.selvedge.cli.connectivity.ConnectivityTestInputs.TestNode;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kubernetes.KubernetesServer;
@@ -79,7 +79,7 @@ class ConnectivityRunIT {
                         results.stream()
                                 .filter(result -> result.outcome() == Outcome.PASSED)
                                 .map(CheckResult::test))
-                .contains(TestKind.values());
+                .contains(ConnectivityTestKind.values());
         assertThat(secrets).containsExactly("registry");
         assertThat(activeNamespaces()).containsExactly("selvedge-test-running");
         var _ = kubernetes.kubectl("-n", "selvedge", "delete", "secret", "registry");
@@ -126,14 +126,14 @@ class ConnectivityRunIT {
     }
 
     private void createNode(String name, String ready) throws IOException {
-        var node = ProbeObjects.named("v1", "Node", name);
+        var node = ProbeKubernetesObjects.named("v1", "Node", name);
         node.withArray("/status/conditions").addObject().put("type", "Ready").put("status", ready);
         var _ = client.send("POST", "/api/v1/nodes", node);
     }
 
     private ConnectivityRun newRun(String imageOfEdge2) {
         var facts =
-                new ConnectivityFacts(
+                new ConnectivityTestInputs(
                         "beijing",
                         List.of(
                                 host("cloud1", "connector", "image"),
@@ -147,17 +147,19 @@ class ConnectivityRunIT {
                         1,
                         true,
                         List.of("registry"));
-        var plan = ConnectivityPlanner.plan(facts, null, TestKind.parse(List.of()), Set.of());
+        var plan =
+                ConnectivityPlanner.plan(
+                        facts, null, ConnectivityTestKind.parse(List.of()), Set.of());
         return new ConnectivityRun(
                 plan,
-                List.of(new ConnectivityRun.Target(client, facts)),
+                List.of(new ConnectivityRun.TargetCluster(client, facts)),
                 TIMEOUT,
                 nanoClock::get,
                 progress::add);
     }
 
-    private static Host host(String name, String role, String image) {
-        return new Host("beijing", name, name, Set.of(role), "", Set.of(), false, false, image);
+    private static TestNode host(String name, String role, String image) {
+        return new TestNode("beijing", name, name, Set.of(role), "", Set.of(), false, false, image);
     }
 
     private List<CheckResult> runWithKubelet(ConnectivityRun run) throws Exception {
@@ -180,7 +182,7 @@ class ConnectivityRunIT {
         var namespace = NAMESPACES + "/" + pod.at("/metadata/namespace").asText();
         client.list(namespace + "/secrets")
                 .forEach(secret -> secrets.add(KubeApiClient.name(secret)));
-        var arguments = ConnectivityFacts.texts(pod.at("/spec/containers/0/args"));
+        var arguments = ConnectivityTestInputs.texts(pod.at("/spec/containers/0/args"));
         var status = pod.withObject("status");
         var state =
                 status.withArray("containerStatuses")
@@ -234,7 +236,7 @@ class ConnectivityRunIT {
     }
 
     private void createNamespace(String name, Instant heartbeat) throws IOException {
-        var namespace = ProbeObjects.named("v1", "Namespace", name);
+        var namespace = ProbeKubernetesObjects.named("v1", "Namespace", name);
         namespace.withObject("/metadata/labels").put(ConnectivityNamespace.LABEL, "true");
         namespace
                 .withObject("/metadata/annotations")
@@ -244,7 +246,8 @@ class ConnectivityRunIT {
 
     private List<ObjectNode> testPods() throws IOException {
         return client.list(
-                "/api/v1/pods?fieldSelector=spec.serviceAccountName%3D" + ProbeObjects.ACCOUNT);
+                "/api/v1/pods?fieldSelector=spec.serviceAccountName%3D"
+                        + ProbeKubernetesObjects.ACCOUNT);
     }
 
     private List<String> activeNamespaces() throws IOException {

@@ -5,7 +5,7 @@ package io.selvedge.lab.kubernetes;
 import io.selvedge.file.SecretFile;
 import io.selvedge.model.IpAddress;
 import io.selvedge.pki.CertificateAuthority;
-import io.selvedge.pki.CertificateAuthority.Holder;
+import io.selvedge.pki.CertificateAuthority.CertificateSubject;
 import io.selvedge.pki.Certificates;
 import io.selvedge.pki.IkeKeys;
 import java.io.IOException;
@@ -70,7 +70,7 @@ public record ControlPlaneFiles(Path directory, int port) {
                         .formatted(
                                 Base64.getMimeEncoder()
                                         .encodeToString(tokens.publicKey().getEncoded())));
-        var server = new Holder("kubernetes", "localhost", LOOPBACK);
+        var server = new CertificateSubject("kubernetes", "localhost", LOOPBACK);
         var keys = IkeKeys.generate(random);
         Files.writeString(cluster.path(SERVER_KEY), keys.toPem());
         Files.writeString(cluster.path(SERVER), issue(authority, server, keys, random));
@@ -119,7 +119,8 @@ public record ControlPlaneFiles(Path directory, int port) {
             CertificateAuthority authority, String group, String user, SecureRandom random)
             throws IOException {
         var keys = IkeKeys.generate(random);
-        var certificate = issue(authority, new Holder(group, user, LOOPBACK), keys, random);
+        var certificate =
+                issue(authority, new CertificateSubject(group, user, LOOPBACK), keys, random);
         write(
                 user,
                 "client-certificate-data: %s, client-key-data: %s"
@@ -141,7 +142,10 @@ public record ControlPlaneFiles(Path directory, int port) {
     }
 
     private static String issue(
-            CertificateAuthority authority, Holder subject, IkeKeys keys, SecureRandom random) {
+            CertificateAuthority authority,
+            CertificateSubject subject,
+            IkeKeys keys,
+            SecureRandom random) {
         return Certificates.toPem(authority.issue(subject, keys.ikeKey(), Instant.now(), random));
     }
 

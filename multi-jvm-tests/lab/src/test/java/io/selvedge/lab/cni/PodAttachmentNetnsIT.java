@@ -5,11 +5,11 @@ package io.selvedge.lab.cni;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.driver.AttachmentSource;
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.PodAttachmentSource;
 import io.selvedge.driver.cni.CniContract;
 import io.selvedge.driver.cni.CniDriver;
-import io.selvedge.driver.pods.HostAttachmentSource;
+import io.selvedge.driver.pods.HostPodAttachmentSource;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.Conflist;
@@ -42,12 +42,12 @@ class PodAttachmentNetnsIT {
     private final NetworkNamespace node = NetworkNamespace.create("attach");
     private final NetworkNamespace one = NetworkNamespace.create("attach");
     private final NetworkNamespace two = NetworkNamespace.create("attach");
-    private final List<AttachmentSource> sources = new ArrayList<>();
+    private final List<PodAttachmentSource> sources = new ArrayList<>();
     @TempDir private Path directory;
 
     @AfterEach
     void deleteNamespaces() throws Exception {
-        sources.forEach(AttachmentSource::close);
+        sources.forEach(PodAttachmentSource::close);
         one.close();
         two.close();
         node.close();
@@ -85,7 +85,8 @@ class PodAttachmentNetnsIT {
         await().until(() -> !node.exec("ip neigh show 10.244.1.2").contains("02:00:00:00:00:01"));
 
         chain.del(sandbox("web", one));
-        assertThat(source.read(NETWORK, true, Set.of())).isEqualTo(AttachmentSource.Ports.NONE);
+        assertThat(source.read(NETWORK, true, Set.of()))
+                .isEqualTo(PodAttachmentSource.BridgePorts.NONE);
         assertThat(attachmentFiles().toFile().list()).containsExactly("enforcing");
     }
 
@@ -185,11 +186,11 @@ class PodAttachmentNetnsIT {
     }
 
     /** Returns a source that cannot use the result cache. */
-    private HostAttachmentSource source() {
+    private HostPodAttachmentSource source() {
         var source =
                 node.inside(() -> {
                     try {
-                        return new HostAttachmentSource(
+                        return new HostPodAttachmentSource(
                                 node.commands(),
                                 directory.resolve("ipam"),
                                 directory.resolve("none"),
@@ -203,7 +204,7 @@ class PodAttachmentNetnsIT {
     }
 
     private Path attachmentFiles() {
-        return directory.resolve("ipam").resolve(AttachmentSource.DIRECTORY);
+        return directory.resolve("ipam").resolve(PodAttachmentSource.DIRECTORY);
     }
 
     private static CniChain.Sandbox sandbox(String pod, NetworkNamespace namespace) {

@@ -4,8 +4,8 @@ package io.selvedge.sim.check;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterMembership;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.FilterResource;
@@ -58,8 +58,8 @@ final class ClusterSetInvariants {
                 payloads(
                         node.records().records(new Scope.Fabric()),
                         node.cluster(),
-                        ClusterMembership.class);
-        if (memberships.noneMatch(ClusterMembership::active)) {
+                        ClusterSetMembership.class);
+        if (memberships.noneMatch(ClusterSetMembership::active)) {
             return new StoredAdmissions(pairs, known);
         }
         var members = new HashMap<String, List<SimNode>>();
@@ -160,8 +160,8 @@ final class ClusterSetInvariants {
                 .orElseThrow();
     }
 
-    private List<ClusterAdmission> admissions(Collection<SignedRecord> records) {
-        return payloads(records, world.clusters().getFirst(), ClusterAdmission.class).toList();
+    private List<ClusterSetAdmission> admissions(Collection<SignedRecord> records) {
+        return payloads(records, world.clusters().getFirst(), ClusterSetAdmission.class).toList();
     }
 
     /** Returns the payloads of one type that the authority of a cluster has signed. */

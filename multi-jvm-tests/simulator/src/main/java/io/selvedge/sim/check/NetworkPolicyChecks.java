@@ -12,7 +12,7 @@ import io.selvedge.plan.Plan;
 import io.selvedge.plan.policy.PolicyConnection;
 import io.selvedge.plan.policy.PolicyConnection.End;
 import io.selvedge.plan.policy.PolicyEvaluator;
-import io.selvedge.plan.policy.PolicyPod;
+import io.selvedge.plan.policy.PolicyPodAttributes;
 import io.selvedge.plan.policy.PolicyResource;
 import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.world.InvariantViolation;
@@ -90,7 +90,7 @@ public final class NetworkPolicyChecks {
                     : evaluator.evaluate(connection(), direction).allowed();
         }
 
-        Flow withPeer(@Nullable PolicyPod pod) {
+        Flow withPeer(@Nullable PolicyPodAttributes pod) {
             return new Flow(local, new End(pod, peer.address()), direction, port);
         }
     }
@@ -167,7 +167,7 @@ public final class NetworkPolicyChecks {
     private static void checkPorts(SimNode node) {
         var host = node.policyHost();
         for (var resource : host.table().resources()) {
-            if (resource instanceof PolicyResource.OpenPort open) {
+            if (resource instanceof PolicyResource.AllowedBridgePort open) {
                 SafetyInvariants.check(
                         host.history().stream().anyMatch(each -> openPort(each).equals(open)),
                         "a port is open only for its pod's address",
@@ -190,8 +190,8 @@ public final class NetworkPolicyChecks {
         }
     }
 
-    private static PolicyResource.OpenPort openPort(Sandbox sandbox) {
-        return new PolicyResource.OpenPort(sandbox.port(), sandbox.address(), Bytes.EMPTY);
+    private static PolicyResource.AllowedBridgePort openPort(Sandbox sandbox) {
+        return new PolicyResource.AllowedBridgePort(sandbox.port(), sandbox.address(), Bytes.EMPTY);
     }
 
     /** Checks that one version explains the whole table, and that it is not an older version. */
@@ -236,7 +236,7 @@ public final class NetworkPolicyChecks {
         var table = node.policyHost().table();
         for (var sandbox : open) {
             var pod = sandbox.pod();
-            var unlabelled = new PolicyPod(pod.namespace(), pod.name(), null, null);
+            var unlabelled = new PolicyPodAttributes(pod.namespace(), pod.name(), null, null);
             var difference = compareMarkers(table, evaluator, end(sandbox));
             if (difference != null
                     && compareMarkers(table, evaluator, new End(unlabelled, sandbox.address()))
@@ -268,7 +268,7 @@ public final class NetworkPolicyChecks {
                 || owner.policyHost().history().stream()
                         .filter(each -> each.address().equals(flow.peer().address()))
                         .anyMatch(each ->
-                                flow.withPeer(PolicyPod.of(each.pod()))
+                                flow.withPeer(PolicyPodAttributes.of(each.pod()))
                                         .isAllowed(evaluator, false));
     }
 
@@ -355,7 +355,7 @@ public final class NetworkPolicyChecks {
     private @Nullable String checkTable(SimNode node, List<SimNode> peers) {
         var host = node.policyHost();
         var open = new HashSet<>(host.table().resources());
-        open.removeIf(resource -> !(resource instanceof PolicyResource.OpenPort));
+        open.removeIf(resource -> !(resource instanceof PolicyResource.AllowedBridgePort));
         var expected = host.sandboxes().stream().map(NetworkPolicyChecks::openPort).toList();
         if (host.hasPendingPods() || !open.equals(new HashSet<>(expected))) {
             return "has the open ports %s for the sandboxes %s".formatted(open, host.sandboxes());
@@ -365,7 +365,8 @@ public final class NetworkPolicyChecks {
             var difference = compareMarkers(host.table(), evaluator, end(sandbox));
             for (var owner : peers) {
                 for (var peer : currentEnds(owner)) {
-                    boolean local = owner.equals(node) && !PolicyPod.UNKNOWN.equals(peer.pod());
+                    boolean local =
+                            owner.equals(node) && !PolicyPodAttributes.UNKNOWN.equals(peer.pod());
                     if (difference == null) {
                         difference = compare(host.table(), evaluator, end(sandbox), peer, local);
                     }
@@ -382,7 +383,7 @@ public final class NetworkPolicyChecks {
     private static Collection<End> currentEnds(SimNode node) {
         var ends = new TreeMap<IpAddress, End>();
         for (var each : node.policyHost().history()) {
-            ends.put(each.address(), new End(PolicyPod.UNKNOWN, each.address()));
+            ends.put(each.address(), new End(PolicyPodAttributes.UNKNOWN, each.address()));
         }
         node.policyHost().sandboxes().forEach(each -> ends.put(each.address(), end(each)));
         return ends.values();
@@ -396,7 +397,7 @@ public final class NetworkPolicyChecks {
     }
 
     private static End end(Sandbox sandbox) {
-        return new End(PolicyPod.of(sandbox.pod()), sandbox.address());
+        return new End(PolicyPodAttributes.of(sandbox.pod()), sandbox.address());
     }
 
     private static List<Flow> flows(End local, End peer) {

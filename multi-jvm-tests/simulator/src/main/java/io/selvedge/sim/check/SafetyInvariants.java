@@ -25,7 +25,7 @@ import io.selvedge.sim.world.InvariantViolation;
 import io.selvedge.sim.world.SimNode;
 import io.selvedge.sim.world.SimulatedFabric;
 import io.selvedge.wire.GossipMessage;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -186,7 +186,7 @@ public final class SafetyInvariants implements InvariantObserver {
                 records.add(SignedRecord.parse(body));
             }
             return records;
-        } catch (MalformedRecord unreadable) {
+        } catch (MalformedRecordException unreadable) {
             throw new InvariantViolation(
                     "no malformed message is sent", String.valueOf(unreadable.getMessage()));
         }

@@ -4,7 +4,7 @@ package io.selvedge.sim.check;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeEffect;
@@ -92,9 +92,10 @@ public record ServiceChecks(SimulatedFabric world) {
                 !world.workloads().failedBeforeOutage(host.number(), service)
                         || listed.stream()
                                 .anyMatch(pod ->
-                                        pod.attributes().condition() == ServiceSpec.Condition.READY)
+                                        pod.attributes().condition()
+                                                == ServiceSpec.EndpointCondition.READY)
                         || claims(update, host.subject(), service, address)
-                                .anyMatch(LocalPods.Claim.READY::equals),
+                                .anyMatch(LocalServicePods.ReportedState.READY::equals),
                 "an outage does not make an unready pod ready",
                 explanation);
     }
@@ -109,9 +110,10 @@ public record ServiceChecks(SimulatedFabric world) {
         var owner = hostOf(address).subject();
         var pair = new FilterResource.AllowedPair(podCidr(node), podCidr(hostOf(address)));
         return owner.equals(pod.node())
-                && (pod.attributes().condition() == ServiceSpec.Condition.READY
+                && (pod.attributes().condition() == ServiceSpec.EndpointCondition.READY
                         || !world.workloads().hasEverFailed(hostOf(address).number(), service))
-                && claims(update, owner, service, address).noneMatch(LocalPods.Claim.GONE::equals)
+                && claims(update, owner, service, address)
+                        .noneMatch(LocalServicePods.ReportedState.GONE::equals)
                 && update.plan().filter().containsKey(pair.key())
                 && (owner.equals(node.subject())
                         || (update.plan().peers().containsKey(owner)
@@ -125,18 +127,19 @@ public record ServiceChecks(SimulatedFabric world) {
             Subject owner,
             int service,
             IpAddress address) {
-        return claims(update, owner, service, address).anyMatch(LocalPods.Claim.GONE::equals)
+        return claims(update, owner, service, address)
+                        .anyMatch(LocalServicePods.ReportedState.GONE::equals)
                 && spec.pods().stream()
                         .noneMatch(pod -> pod.node() == null && address.equals(pod.address()));
     }
 
-    private static Stream<LocalPods.Claim> claims(
+    private static Stream<LocalServicePods.ReportedState> claims(
             NodeEffect.UpdateServices update, Subject hostNode, int service, IpAddress address) {
         return update.view().pods(hostNode).entries().stream()
                 .filter(entry ->
                         entry.service().equals(SimWorkloads.name(service))
                                 && entry.address().equals(address))
-                .map(LocalPods.Entry::claim);
+                .map(LocalServicePods.Entry::claim);
     }
 
     static PathHealth health(NodeEffect.UpdateServices update, Subject peer) {

@@ -4,7 +4,7 @@ package io.selvedge.sim.ike;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
-import io.selvedge.plan.IpsecResource.Selectors;
+import io.selvedge.plan.IpsecResource.TrafficSelectors;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +62,7 @@ public sealed interface IkePacket {
      *
      * @param selectors the traffic selectors from the sender's point of view; null in a rejection
      */
-    record CreateChild(long spi, @Nullable Selectors selectors, boolean isReply)
+    record CreateChild(long spi, @Nullable TrafficSelectors selectors, boolean isReply)
             implements IkePacket {}
 
     /** An IKE dead peer detection (DPD) request or reply. */

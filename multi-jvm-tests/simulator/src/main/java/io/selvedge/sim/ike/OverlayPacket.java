@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.ike;
 
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IpAddress;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -18,8 +18,8 @@ public record OverlayPacket(
 
     /** Returns whether both addresses are control addresses, which connect different clusters. */
     public boolean isBetweenControlAddresses() {
-        return ClusterAdmission.CONTROL_RANGE.contains(source)
-                && ClusterAdmission.CONTROL_RANGE.contains(destination);
+        return ClusterSetAdmission.CONTROL_RANGE.contains(source)
+                && ClusterSetAdmission.CONTROL_RANGE.contains(destination);
     }
 
     /** Returns this packet with both addresses converted. */

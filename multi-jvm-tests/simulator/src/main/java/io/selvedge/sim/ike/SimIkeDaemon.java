@@ -6,7 +6,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.IpsecResource.Selectors;
+import io.selvedge.plan.IpsecResource.TrafficSelectors;
 import io.selvedge.sim.ike.IkePacket.AuthReply;
 import io.selvedge.sim.ike.IkePacket.AuthRequest;
 import io.selvedge.sim.ike.IkePacket.CreateChild;
@@ -192,16 +192,17 @@ public final class SimIkeDaemon {
             return;
         }
         var proposed = message.selectors();
-        boolean isRekey = new Selectors(sa.remoteSelectors, sa.localSelectors).equals(proposed);
+        boolean isRekey =
+                new TrafficSelectors(sa.remoteSelectors, sa.localSelectors).equals(proposed);
         var own =
                 Objects.requireNonNullElse(
                         isRekey ? null : sa.connection.transit(),
-                        new Selectors(
+                        new TrafficSelectors(
                                 sa.connection.localSelectors(), sa.connection.remoteSelectors()));
         var agreed =
                 proposed == null
                         ? null
-                        : new Selectors(
+                        : new TrafficSelectors(
                                 Cidr.intersection(own.local(), proposed.remote()),
                                 Cidr.intersection(own.remote(), proposed.local()));
         boolean addsChild = agreed != null && !agreed.equals(sa.selectors());

@@ -5,7 +5,7 @@ package io.selvedge.sim.ike;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.IpsecResource.Selectors;
+import io.selvedge.plan.IpsecResource.TrafficSelectors;
 import io.selvedge.sim.net.UdpEndpoint;
 import java.util.Collections;
 import java.util.SortedSet;
@@ -35,7 +35,7 @@ public final class SimIkeSa {
      * The traffic selectors of the transit CHILD_SA, through which connectors forward traffic to
      * each other, or null if this IKE SA has none.
      */
-    @Nullable Selectors transit;
+    @Nullable TrafficSelectors transit;
 
     /**
      * Whether a simulated rekey is in progress. If true, the next listing of SAs shows this IKE SA
@@ -89,8 +89,8 @@ public final class SimIkeSa {
     }
 
     /** Returns the traffic selectors of the primary CHILD_SA. */
-    Selectors selectors() {
-        return new Selectors(localSelectors, remoteSelectors);
+    TrafficSelectors selectors() {
+        return new TrafficSelectors(localSelectors, remoteSelectors);
     }
 
     public Connection connection() {

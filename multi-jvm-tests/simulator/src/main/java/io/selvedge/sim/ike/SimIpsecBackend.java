@@ -51,7 +51,7 @@ public final class SimIpsecBackend implements IpsecBackend {
             }
             faults.step();
             switch (planned.resource()) {
-                case IpsecResource.OwnKey(var key) -> {
+                case IpsecResource.LocalPrivateKey(var key) -> {
                     if (!key.equals(ownKey)) {
                         throw new IOException(
                                 "the IKE daemon does not have the private key for this public key");
@@ -67,7 +67,8 @@ public final class SimIpsecBackend implements IpsecBackend {
                 break;
             }
             faults.step();
-            daemon.keys().removeIf(loaded -> new IpsecResource.OwnKey(loaded).equals(removed));
+            daemon.keys()
+                    .removeIf(loaded -> new IpsecResource.LocalPrivateKey(loaded).equals(removed));
             daemon.connections().values().removeIf(connection -> connection.equals(removed));
         }
         faults.finishChange(diff.size(), () -> isApplied(diff));
@@ -131,14 +132,14 @@ public final class SimIpsecBackend implements IpsecBackend {
 
     private List<HostResource> loaded() {
         var loaded = new ArrayList<HostResource>();
-        daemon.keys().forEach(key -> loaded.add(new IpsecResource.OwnKey(key)));
+        daemon.keys().forEach(key -> loaded.add(new IpsecResource.LocalPrivateKey(key)));
         loaded.addAll(daemon.connections().values());
         return loaded;
     }
 
     private static IkeSa toIkeSa(SimIkeSa sa) {
         var child =
-                new IkeSa.Child(
+                new IkeSa.ChildSa(
                         sa.child,
                         sa.localSelectors,
                         sa.remoteSelectors,
@@ -149,7 +150,7 @@ public final class SimIpsecBackend implements IpsecBackend {
         var children = new ArrayList<>(List.of(child));
         if (sa.transit != null) {
             children.add(
-                    new IkeSa.Child(
+                    new IkeSa.ChildSa(
                             sa.transitChild,
                             sa.transit.local(),
                             sa.transit.remote(),

@@ -7,7 +7,7 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.RecordCodec;
 import java.util.zip.CRC32C;
 
@@ -23,7 +23,7 @@ final class FakeRecordSignatures {
         var body = RecordCodec.body(header, RecordCodec.payload(payload));
         try {
             return SignedRecord.parse(RecordCodec.record(body, checksum(header.writer(), body)));
-        } catch (MalformedRecord impossible) {
+        } catch (MalformedRecordException impossible) {
             throw new AssertionError(impossible);
         }
     }
@@ -36,7 +36,7 @@ final class FakeRecordSignatures {
     static SignedRecord copy(SignedRecord record) {
         try {
             return SignedRecord.parse(record.bytes());
-        } catch (MalformedRecord impossible) {
+        } catch (MalformedRecordException impossible) {
             throw new AssertionError(impossible);
         }
     }

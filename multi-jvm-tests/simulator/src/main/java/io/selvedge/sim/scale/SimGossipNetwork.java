@@ -13,7 +13,7 @@ import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
@@ -114,7 +114,7 @@ final class SimGossipNetwork {
             numbers.put(topology.subject(node), node);
             nodes[node] = createNode(node);
             on(node, new Gossip.QuotasChanged(corpus::quota));
-            on(node, new Gossip.Subscribed(node(node).subscriptions));
+            on(node, new Gossip.SubscriptionsChanged(node(node).subscriptions));
             timers.tick(1 + random.nextInt(TICK_MILLIS), node);
         }
     }
@@ -188,7 +188,7 @@ final class SimGossipNetwork {
         var endpoint = corpus.endpoint(edge, version);
         var propagation = track(endpoint, topology.subscribersOf(edge));
         node(edge).announcement = push(corpus.announcement(edge, endpoint));
-        on(edge, new Gossip.Published(List.of(endpoint)));
+        on(edge, new Gossip.RecordsPublished(List.of(endpoint)));
         announce(edge);
         return propagation;
     }
@@ -201,7 +201,7 @@ final class SimGossipNetwork {
         var allNodes = IntStream.range(0, topology.nodes()).boxed().toList();
         var revocation = corpus.revocation();
         var propagation = track(revocation, allNodes);
-        on(ScaleTopology.CONNECTOR, new Gossip.Published(List.of(revocation)));
+        on(ScaleTopology.CONNECTOR, new Gossip.RecordsPublished(List.of(revocation)));
         return propagation;
     }
 
@@ -248,7 +248,7 @@ final class SimGossipNetwork {
             tick(to);
         } else if (!isCut(from, to)) {
             (bucket.size(index) < 0 ? lan : wan).received(to, Math.abs(bucket.size(index)));
-            on(to, new Gossip.Received(topology.subject(from), message));
+            on(to, new Gossip.MessageReceived(topology.subject(from), message));
         }
     }
 
@@ -284,8 +284,8 @@ final class SimGossipNetwork {
         for (var effect : node(node).gossip.on(input, now, random)) {
             switch (effect) {
                 case Gossip.Send(var to, var message) -> send(node, number(to), message);
-                case Gossip.Stored(var records) -> stored(node, records);
-                case Gossip.Dropped _,
+                case Gossip.RecordsStored(var records) -> stored(node, records);
+                case Gossip.RecordsDropped _,
                         Gossip.CorruptionDetected _,
                         Gossip.Rejected _,
                         Gossip.OwnVersionConflict _ -> {}
@@ -366,7 +366,7 @@ final class SimGossipNetwork {
     private static GossipMessage copy(GossipMessage message) {
         try {
             return GossipCodec.decode(GossipCodec.encode(message));
-        } catch (MalformedRecord impossible) {
+        } catch (MalformedRecordException impossible) {
             throw new AssertionError(impossible);
         }
     }

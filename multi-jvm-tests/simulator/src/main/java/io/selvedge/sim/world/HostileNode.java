@@ -6,7 +6,7 @@ import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudToEdgePolicy;
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
@@ -178,7 +178,7 @@ final class HostileNode {
         }
         var hostCidr = world.scenario().podCidr(0);
         var admission =
-                new ClusterAdmission(
+                new ClusterSetAdmission(
                         cluster.name(),
                         cluster.root(),
                         new TreeSet<>(
@@ -198,7 +198,7 @@ final class HostileNode {
                 List.of(
                         cluster.authoritySigner()
                                 .sign(
-                                        ClusterAdmission.subject(
+                                        ClusterSetAdmission.subject(
                                                 SimCluster.name(0), cluster.name()),
                                         new Scope.ClusterSet(),
                                         version(),

@@ -70,14 +70,14 @@ public record KernelTables(
                     protectedCidrs.add(cidr);
                     fabric.add(cidr);
                 }
-                case FilterResource.OwnPods _,
+                case FilterResource.LocalPodCidr _,
                         FilterResource.ServiceCidr _,
-                        FilterResource.Underlay _,
-                        FilterResource.CloudPods _,
-                        FilterResource.OpenEdge _,
-                        FilterResource.RemoteCidr _,
-                        FilterResource.OverlaySender _,
-                        FilterResource.Lan _ -> {}
+                        FilterResource.UnderlayPrefix _,
+                        FilterResource.CloudPodCidr _,
+                        FilterResource.CloudReachableEdgeCidr _,
+                        FilterResource.RemoteClusterCidr _,
+                        FilterResource.AllowedOverlaySender _,
+                        FilterResource.LanPrefix _ -> {}
             }
         }
         var unreachable = new ArrayList<Cidr>();

@@ -6,7 +6,7 @@ import io.selvedge.disk.InMemoryFileStorage;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.node.store.FileRecordStore;
-import io.selvedge.node.store.SequenceFile;
+import io.selvedge.node.store.ReservedVersionFile;
 import io.selvedge.replication.index.RecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
@@ -28,7 +28,7 @@ final class NodeStore {
     private final RandomGenerator policyRandom;
     private @Nullable FileRecordStore policyFile;
     private @Nullable FileRecordStore file;
-    private @Nullable SequenceFile versions;
+    private @Nullable ReservedVersionFile versions;
 
     /**
      * Creates empty disks.
@@ -121,7 +121,7 @@ final class NodeStore {
         }
         var opened = FileRecordStore.open(disk, random, verifier);
         file = opened;
-        versions = SequenceFile.open(sequenceDisk, SEQUENCE_FILE);
+        versions = ReservedVersionFile.open(sequenceDisk, SEQUENCE_FILE);
         var loaded = new RecordSet(opened);
         opened.load().records().forEach(loaded::merge);
         loaded.evictBodies();
@@ -172,7 +172,7 @@ final class NodeStore {
         return file;
     }
 
-    private SequenceFile sequence() throws IOException {
+    private ReservedVersionFile sequence() throws IOException {
         if (versions == null) {
             throw new IOException("the sequence file is not open");
         }

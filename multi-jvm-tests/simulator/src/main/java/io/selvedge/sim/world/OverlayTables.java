@@ -3,14 +3,14 @@
 package io.selvedge.sim.world;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpResource.Rule;
-import io.selvedge.plan.OverlayTranslation;
+import io.selvedge.plan.OverlayAddressTranslation;
 import io.selvedge.sim.ike.OverlayPacket;
 import java.util.Collection;
 import java.util.List;
@@ -30,9 +30,9 @@ public record OverlayTables(
         boolean filtered,
         List<Route> outbound,
         List<Route> inbound,
-        List<FilterResource.OverlaySender> senders,
+        List<FilterResource.AllowedOverlaySender> senders,
         List<Cidr> remoteCidrs,
-        @Nullable OverlayTranslation translation) {
+        @Nullable OverlayAddressTranslation translation) {
 
     static OverlayTables of(SimHost host) {
         var ip = host.ip().installed();
@@ -47,9 +47,9 @@ public record OverlayTables(
                                         rule.table() == HostNetworkSettings.INBOUND_OVERLAY_TABLE)
                         ? overlayRoutes(ip)
                         : List.of(),
-                select(filter, FilterResource.OverlaySender.class),
-                select(filter, FilterResource.RemoteCidr.class).stream()
-                        .map(FilterResource.RemoteCidr::cidr)
+                select(filter, FilterResource.AllowedOverlaySender.class),
+                select(filter, FilterResource.RemoteClusterCidr.class).stream()
+                        .map(FilterResource.RemoteClusterCidr::cidr)
                         .toList(),
                 select(filter, FilterResource.FixedRules.class).stream()
                         .flatMap(rules -> Stream.ofNullable(rules.translation()))
@@ -112,7 +112,7 @@ public record OverlayTables(
         var exposed = List.copyOf(translation.exposedPodCidrs());
         var aliased = List.copyOf(translation.prefixes().aliases().values());
         boolean toOwnPods = SimHost.anyContains(exposed, inner.destination());
-        if (ClusterAdmission.CONTROL_RANGE.contains(outerSource)
+        if (ClusterSetAdmission.CONTROL_RANGE.contains(outerSource)
                 ? !toOwnPods
                 : toOwnPods && SimHost.anyContains(aliased, inner.source())) {
             return null;

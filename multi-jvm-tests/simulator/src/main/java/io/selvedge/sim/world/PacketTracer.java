@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.sim.ike.OverlayPacket;
@@ -213,7 +213,7 @@ public final class PacketTracer {
      */
     int ownerOf(int seenFrom, IpAddress address) {
         boolean global =
-                ClusterAdmission.CONTROL_RANGE.contains(address)
+                ClusterSetAdmission.CONTROL_RANGE.contains(address)
                         || SimHost.anyContains(
                                 hosts.get(seenFrom).tables().overlay().remoteCidrs(), address);
         for (int node = 0; node < hosts.size(); node++) {

@@ -2,19 +2,19 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.authority.clusterset.ClusterProfiles;
-import io.selvedge.authority.clusterset.ClusterRanges;
 import io.selvedge.authority.clusterset.ClusterSetAssembler;
+import io.selvedge.authority.clusterset.ClusterSetRangeAssigner;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.authority.clusterset.ClusterSetTransitions;
-import io.selvedge.authority.clusterset.JoinRangeAssigner;
-import io.selvedge.authority.clusterset.JoinedHost;
-import io.selvedge.authority.clusterset.StoredClusterSetRecords;
+import io.selvedge.authority.clusterset.JoinedHostCluster;
+import io.selvedge.authority.clusterset.LocalClusterProfileBuilder;
+import io.selvedge.authority.clusterset.MemberClusterRanges;
+import io.selvedge.authority.clusterset.StoredClusterSetRecordCheck;
 import io.selvedge.model.AddressTranslation;
-import io.selvedge.model.ClusterProfile;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RemoteCidrLimits;
@@ -234,7 +234,7 @@ public final class SimCluster {
         continueJoin(view);
         var missing =
                 state.remoteRecords().stream()
-                        .filter(record -> !StoredClusterSetRecords.isStored(record, view))
+                        .filter(record -> !StoredClusterSetRecordCheck.isStored(record, view))
                         .toList();
         if (!missing.isEmpty()) {
             authorityNode().publish(missing);
@@ -260,7 +260,7 @@ public final class SimCluster {
         var hostCluster = hostView.clusterSet().own();
         if (joinStep == JoinStep.REQUEST) {
             var profile =
-                    ClusterProfiles.signForJoin(
+                    LocalClusterProfileBuilder.signForJoin(
                             trustRoot.authority(),
                             name(),
                             view,
@@ -268,12 +268,12 @@ public final class SimCluster {
                             declared());
             world.signatures().register(profile);
             var assigner =
-                    new JoinRangeAssigner(
+                    new ClusterSetRangeAssigner(
                             side(view), host.side(hostView), host.state, host.declared(), Map.of());
             var ranges =
                     switch (assigner.assign()) {
-                        case JoinRangeAssigner.Assigned(var assigned) -> assigned;
-                        case JoinRangeAssigner.Rejected(var problem, _) ->
+                        case ClusterSetRangeAssigner.Assigned(var assigned) -> assigned;
+                        case ClusterSetRangeAssigner.Rejected(var problem, _) ->
                                 throw new IllegalStateException(problem);
                     };
             host.state = host.state.admit(ranges, root(), profile);
@@ -286,17 +286,18 @@ public final class SimCluster {
                     host.authority.published().stream()
                             .filter(record ->
                                     record.scope() instanceof Scope.ClusterSet
-                                            || record.scope() instanceof Scope.OfCluster)
+                                            || record.scope() instanceof Scope.OfMemberCluster)
                             .toList();
-            state = state.with(new JoinedHost(host.name(), host.root(), records, false));
+            state = state.with(new JoinedHostCluster(host.name(), host.root(), records, false));
             joinStep = JoinStep.NONE;
         }
     }
 
-    private JoinRangeAssigner.Side side(View view) {
+    private ClusterSetRangeAssigner.ClusterAddresses side(View view) {
         var settings = Objects.requireNonNull(view.settings()).payload();
-        return new JoinRangeAssigner.Side(
-                ClusterRanges.of(settings, declared()), RemoteCidrLimits.of(settings, declared()));
+        return new ClusterSetRangeAssigner.ClusterAddresses(
+                MemberClusterRanges.of(settings, declared()),
+                RemoteCidrLimits.of(settings, declared()));
     }
 
     /** Returns the complete desired state, or null if the authority's node has no view. */
@@ -320,16 +321,16 @@ public final class SimCluster {
         }
         var records = new TreeMap<>(planned.clusterSet().records());
         records.replaceAll((_, payload) ->
-                payload instanceof ClusterProfile profile ? withHostCidr(profile) : payload);
+                payload instanceof MemberClusterProfile profile ? withHostCidr(profile) : payload);
         return with(planned, planned.clusterSet().withRecords(records));
     }
 
-    private ClusterProfile withHostCidr(ClusterProfile profile) {
+    private MemberClusterProfile withHostCidr(MemberClusterProfile profile) {
         var members = new TreeMap<>(profile.members());
         members.replaceAll((_, cidrs) ->
                 Stream.concat(cidrs.stream(), Stream.of(world.scenario().podCidr(0)))
                         .collect(Collectors.toCollection(TreeSet::new)));
-        return new ClusterProfile(
+        return new MemberClusterProfile(
                 profile.zone(),
                 profile.region(),
                 profile.trust(),
@@ -350,14 +351,14 @@ public final class SimCluster {
 
     /** Returns the zone and the region, and on the host the Clusters and the shared Communities. */
     private ClusterSetIntent declared() {
-        var clusters = new TreeMap<String, ClusterSetIntent.DeclaredCluster>();
+        var clusters = new TreeMap<String, ClusterSetIntent.DeclaredMemberCluster>();
         var shared = new TreeMap<String, SortedSet<String>>();
         if (number == 0) {
             world.clusters()
                     .forEach(each ->
                             clusters.put(
                                     each.name(),
-                                    new ClusterSetIntent.DeclaredCluster(
+                                    new ClusterSetIntent.DeclaredMemberCluster(
                                             new TreeSet<>(),
                                             new TreeSet<>(),
                                             world.scenario().equalCidrs())));

@@ -158,7 +158,7 @@ public final class SimGlobalServices {
                 clusterIps,
                 new TreeSet<>(List.of(new ServiceSpec.Port("", "TCP", PORT, 8080, 0))),
                 0,
-                ServiceSpec.Distribution.EVEN,
+                ServiceSpec.TrafficDistribution.EVEN,
                 new TreeSet<>(),
                 new ServiceSpec.Options(
                         selector(),

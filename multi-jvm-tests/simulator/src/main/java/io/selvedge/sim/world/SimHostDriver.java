@@ -7,14 +7,14 @@ import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeEffect.ReconcileKind;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.paths.PathController;
-import io.selvedge.node.paths.PodActivity;
-import io.selvedge.node.paths.ProbeRate;
+import io.selvedge.node.paths.PodTrafficIdleTracker;
+import io.selvedge.node.paths.ProbeRateController;
 import io.selvedge.node.reconcile.ReconcileStage;
 import io.selvedge.node.reconcile.Reconciler;
 import io.selvedge.node.status.ActiveProblems;
+import io.selvedge.node.status.ComponentHeartbeats;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.FlightRecorder;
-import io.selvedge.node.status.Heartbeats;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.plan.Plan;
 import io.selvedge.sim.ike.SimIpsecBackend;
@@ -62,15 +62,15 @@ final class SimHostDriver {
         if (direct != null) {
             stages.add(ReconcileStage.dependent("ipsec-direct", direct, Plan::direct));
         }
-        var pathProbeRate = new ProbeRate(node.clock()::monotonicMillis);
+        var pathProbeRate = new ProbeRateController(node.clock()::monotonicMillis);
         reconciler =
                 new Reconciler(
                         stages,
                         ledger,
                         new ActiveProblems(),
-                        new Heartbeats(node.clock()::monotonicMillis),
+                        new ComponentHeartbeats(node.clock()::monotonicMillis),
                         node.clock());
-        var connectorProbeRate = new ProbeRate(node.clock()::monotonicMillis);
+        var connectorProbeRate = new ProbeRateController(node.clock()::monotonicMillis);
         ikeProber = new SimIkeProber(node);
         traversal = new SimNatTraversal(node);
         paths =
@@ -103,7 +103,7 @@ final class SimHostDriver {
                                                 new SimProber(node, source, listener, kind),
                                 ikeProber::withListener,
                                 traversal::withListener,
-                                new PodActivity(node.clock()::monotonicMillis),
+                                new PodTrafficIdleTracker(node.clock()::monotonicMillis),
                                 node.clock()),
                         node.clock()::monotonicMillis,
                         this::runPathTask);

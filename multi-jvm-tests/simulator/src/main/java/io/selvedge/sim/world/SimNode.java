@@ -5,7 +5,7 @@ package io.selvedge.sim.world;
 import io.selvedge.disk.InMemoryFileStorage;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
@@ -88,7 +88,7 @@ public final class SimNode {
     /** Returns the name under which a shared Community lists this node's pods. */
     public String memberName() {
         return world.scenario().isConnector(number)
-                ? ClusterAdmission.CLOUD_MEMBER
+                ? ClusterSetAdmission.CLOUD_MEMBER
                 : SimAuthority.name(number);
     }
 

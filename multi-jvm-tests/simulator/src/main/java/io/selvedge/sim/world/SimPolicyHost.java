@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.driver.AttachmentSource;
+import io.selvedge.driver.PodAttachmentSource;
 import io.selvedge.driver.PodSource;
 import io.selvedge.driver.memory.MemoryPolicyTable;
 import io.selvedge.model.Bytes;
@@ -29,7 +29,7 @@ import java.util.TreeSet;
  * agent. A reboot replaces the sandboxes, and leaves only the closed ports that the host loads at
  * boot.
  */
-public final class SimPolicyHost implements AttachmentSource {
+public final class SimPolicyHost implements PodAttachmentSource {
     private static final int FIRST_ADDRESS = 100;
     private static final int ADDRESS_COUNT = 100;
     private static final List<String> APPS = List.of("web", "db", "cache");
@@ -222,7 +222,7 @@ public final class SimPolicyHost implements AttachmentSource {
     }
 
     @Override
-    public Ports read(Conflist network, boolean portsChanged, Set<String> overdue) {
+    public BridgePorts read(Conflist network, boolean portsChanged, Set<String> overdue) {
         var attachments = new ArrayList<PodAttachment>();
         for (var each : sandboxes.values()) {
             var pod = each.pod();
@@ -235,7 +235,7 @@ public final class SimPolicyHost implements AttachmentSource {
                             List.of(each.address()),
                             Bytes.EMPTY));
         }
-        return new Ports(attachments, acknowledged, Set.of());
+        return new BridgePorts(attachments, acknowledged, Set.of());
     }
 
     @Override

@@ -4,10 +4,10 @@ package io.selvedge.sim.world;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.paths.IcmpProber;
-import io.selvedge.node.paths.ProbeRate;
+import io.selvedge.node.paths.ProbeRateController;
 import io.selvedge.node.paths.Prober;
-import io.selvedge.paths.ClusterProbe;
 import io.selvedge.paths.PathEstimator;
+import io.selvedge.paths.RemoteClusterProbeKind;
 import io.selvedge.plan.IpResource;
 import io.selvedge.sim.ike.OverlayPacket;
 import java.util.HashMap;
@@ -46,20 +46,20 @@ final class SimProber implements Prober {
     private final IpAddress source;
     private final OverlayPacket.Kind kind;
     private final IcmpProber.Listener listener;
-    private final ProbeRate probeRate;
+    private final ProbeRateController probeRate;
     private final Runnable onAlert = this::restart;
     private final Set<IpAddress> answering = new HashSet<>();
     private SortedSet<IpAddress> watched = new TreeSet<>();
     private SortedSet<IpAddress> idleTargets = new TreeSet<>();
     private int round;
-    private @Nullable ClusterProbe clusterProbe;
+    private @Nullable RemoteClusterProbeKind clusterProbe;
 
     SimProber(
             SimNode node,
             IpAddress source,
             int tos,
             IcmpProber.Listener listener,
-            ProbeRate probeRate,
+            ProbeRateController probeRate,
             long idleIntervalMillis) {
         this.idleIntervalMillis = idleIntervalMillis;
         this.node = node;
@@ -76,13 +76,17 @@ final class SimProber implements Prober {
     }
 
     /** Creates a prober for remote connectors, which probes at a constant rate. */
-    SimProber(SimNode node, IpAddress source, IcmpProber.Listener listener, ClusterProbe kind) {
+    SimProber(
+            SimNode node,
+            IpAddress source,
+            IcmpProber.Listener listener,
+            RemoteClusterProbeKind kind) {
         this(
                 node,
                 source,
                 kind.tos(),
                 listener,
-                new ProbeRate(node.clock()::monotonicMillis),
+                new ProbeRateController(node.clock()::monotonicMillis),
                 kind.periodMillis());
         clusterProbe = kind;
         probeRate.removeListener(onAlert);
@@ -142,7 +146,7 @@ final class SimProber implements Prober {
     private long timeoutMillis(IpAddress address) {
         var estimator = estimators.get(address);
         return Math.max(
-                clusterProbe == null ? TIMEOUT_MILLIS : ClusterProbe.TIMEOUT_MILLIS,
+                clusterProbe == null ? TIMEOUT_MILLIS : RemoteClusterProbeKind.TIMEOUT_MILLIS,
                 estimator == null ? 0 : estimator.timeoutMillis());
     }
 

@@ -137,7 +137,7 @@ public final class SimProcess {
     }
 
     private void republish() {
-        handle(new NodeInput.PublishDue());
+        handle(new NodeInput.RepublishDue());
         node.later(NodeCore.REPUBLISH_INTERVAL.toMillis(), this::republish);
     }
 
@@ -167,14 +167,15 @@ public final class SimProcess {
             case NodeEffect.RecheckPaths _ -> node.later(0, host::recheckPaths);
             case NodeEffect.RecheckPath(var peer) -> node.later(0, () -> host.recheckPath(peer));
             case NodeEffect.AnnounceRelayFallback(var peer) ->
-                    input(new ReplicaInput.DirectPathLeft(peer));
+                    input(new ReplicaInput.FellBackToRelay(peer));
             case NodeEffect.BindFabricAddress(var address) ->
                     node.later(0, () -> replica.bind(address));
             case NodeEffect.SetReachablePeers(var peers) ->
                     input(new ReplicaInput.ReachablePeersChanged(peers));
             case NodeEffect.SetObservedEndpoints(var peers) ->
                     input(new ReplicaInput.EndpointsObserved(peers));
-            case NodeEffect.Publish(var records) -> input(new ReplicaInput.Published(records));
+            case NodeEffect.PublishAuthorityRecords(var records) ->
+                    input(new ReplicaInput.RecordsPublished(records));
             case NodeEffect.UpdatePolicies update -> policies.onUpdate(update);
             case NodeEffect.UpdateServices update -> services.onUpdate(update);
             case NodeEffect.PublishLocalRecord(var payload) ->
@@ -183,7 +184,7 @@ public final class SimProcess {
                     input(new ReplicaInput.ExportsChanged(parts));
             case NodeEffect.SetRemoteConnectors(var reachable) ->
                     input(new ReplicaInput.RemoteConnectorsChanged(reachable));
-            case NodeEffect.JoinCluster _ -> startAuthority();
+            case NodeEffect.JoinAkkaCluster _ -> startAuthority();
             case NodeEffect.UpdateView _,
                     NodeEffect.EnqueueReports _ -> {} // Reports are not simulated.
         }

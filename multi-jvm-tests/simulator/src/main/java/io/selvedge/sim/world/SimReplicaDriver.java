@@ -3,7 +3,7 @@
 package io.selvedge.sim.world;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.replication.gossip.GossipSettings;
@@ -126,8 +126,8 @@ final class SimReplicaDriver {
         var running = replica;
         if (running != null && boundAddress != null) {
             ReplicaInput input =
-                    controlAddress != null && ClusterAdmission.CONTROL_RANGE.contains(source)
-                            ? new ReplicaInput.RemoteDatagram(source, datagram)
+                    controlAddress != null && ClusterSetAdmission.CONTROL_RANGE.contains(source)
+                            ? new ReplicaInput.RemoteClusterDatagram(source, datagram)
                             : new ReplicaInput.Datagram(source, datagram);
             var effects = running.on(input, node.clock().monotonic(), node.random());
             world.observer().onReceived(node, from, effects);
@@ -178,10 +178,10 @@ final class SimReplicaDriver {
                 store.drop(records);
             }
             case ReplicaEffect.Send(var to, var datagram) -> send(boundAddress, to, datagram);
-            case ReplicaEffect.SendRemote(var to, var datagram) ->
+            case ReplicaEffect.SendToRemoteCluster(var to, var datagram) ->
                     send(controlAddress, to, datagram);
             case ReplicaEffect.BindControlAddress(var address) -> controlAddress = address;
-            case ReplicaEffect.Announce(var bytes) -> world.announce(node.number(), bytes);
+            case ReplicaEffect.AnnounceOnLan(var bytes) -> world.announce(node.number(), bytes);
             case ReplicaEffect.ViewUpdated(var view) -> {
                 world.observer().onViewUpdated(node, view);
                 core.accept(new NodeInput.ViewUpdated(view));
@@ -196,7 +196,7 @@ final class SimReplicaDriver {
                 world.observer().onExportsUpdated(node, exports);
                 core.accept(new NodeInput.ExportsUpdated(exports));
             }
-            case ReplicaEffect.PeerLeftDirectPath(var peer) ->
+            case ReplicaEffect.PeerFellBackToRelay(var peer) ->
                     core.accept(new NodeInput.PeerFellBackToRelay(peer));
             case ReplicaEffect.Rejected(var from, var cause, var detail) ->
                     world.trace(
@@ -226,7 +226,7 @@ final class SimReplicaDriver {
 
     private void send(@Nullable IpAddress own, IpAddress to, Bytes datagram) {
         if (own != null) {
-            if (!ClusterAdmission.CONTROL_RANGE.contains(to)) {
+            if (!ClusterSetAdmission.CONTROL_RANGE.contains(to)) {
                 world.observer().beforeSend(node, datagram);
             }
             var packet =

@@ -301,8 +301,8 @@ public final class SimWorkloads {
                     ServiceSpec.PodAttributes.DEFAULT
                             .withCondition(
                                     kubelet.isListedAsUnready(service)
-                                            ? ServiceSpec.Condition.UNREADY
-                                            : ServiceSpec.Condition.READY)
+                                            ? ServiceSpec.EndpointCondition.UNREADY
+                                            : ServiceSpec.EndpointCondition.READY)
                             .withHints(
                                     service == 2 ? List.of(SimAuthority.name(node)) : List.of(),
                                     List.of());
@@ -325,8 +325,8 @@ public final class SimWorkloads {
                         new TreeSet<>(List.of(new ServiceSpec.Port("", "TCP", 80, 8080, 0))),
                         0,
                         service == 0
-                                ? ServiceSpec.Distribution.NEAREST
-                                : ServiceSpec.Distribution.EVEN,
+                                ? ServiceSpec.TrafficDistribution.NEAREST
+                                : ServiceSpec.TrafficDistribution.EVEN,
                         new TreeSet<>(),
                         new ServiceSpec.Options(
                                 selector(service),

@@ -16,7 +16,7 @@ import io.selvedge.sim.net.UdpEndpoint;
 import io.selvedge.sim.net.VirtualTimeScheduler;
 import io.selvedge.sim.scenario.Scenario;
 import io.selvedge.wire.GossipMessage;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -318,12 +318,12 @@ public final class SimulatedFabric {
             return message instanceof GossipMessage.Push(var records)
                     ? "Push " + names(records)
                     : Objects.requireNonNull(message).getClass().getSimpleName();
-        } catch (MalformedRecord unreadable) {
+        } catch (MalformedRecordException unreadable) {
             return "unreadable";
         }
     }
 
-    private static String names(List<Bytes> records) throws MalformedRecord {
+    private static String names(List<Bytes> records) throws MalformedRecordException {
         var names = new ArrayList<String>();
         for (var bytes : records) {
             var header = SignedRecord.parse(bytes).header();

@@ -13,7 +13,7 @@ import java.util.Locale;
  * @param message the reason for a failed or skipped check, or a measurement
  */
 record CheckResult(
-        TestKind test,
+        ConnectivityTestKind test,
         PathKind path,
         String from,
         String to,
@@ -39,7 +39,11 @@ record CheckResult(
     }
 
     static CheckResult of(
-            TestKind test, TestedPath path, String check, Outcome outcome, String message) {
+            ConnectivityTestKind test,
+            TestedPath path,
+            String check,
+            Outcome outcome,
+            String message) {
         return new CheckResult(
                 test, path.kind(), path.from().label(), path.to().label(), check, outcome, message);
     }

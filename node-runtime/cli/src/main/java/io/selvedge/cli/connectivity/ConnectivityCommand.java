@@ -103,7 +103,7 @@ public final class ConnectivityCommand extends CommandGroup {
         @Override
         public Integer call() throws IOException {
             boolean dryRun = dryRunOption.isSet();
-            var selected = TestKind.parse(tests);
+            var selected = ConnectivityTestKind.parse(tests);
             if (timeout.isZero() || timeout.compareTo(MAX_TIMEOUT) > 0) {
                 throw new CommandException(ExitCode.USAGE, "--timeout must be between 1s and 1d");
             }
@@ -156,7 +156,7 @@ public final class ConnectivityCommand extends CommandGroup {
             }
         }
 
-        private ConnectivityRun.Target inspect(KubeApiClient client, boolean remote)
+        private ConnectivityRun.TargetCluster inspect(KubeApiClient client, boolean remote)
                 throws IOException {
             var agents = new AgentPods(client);
             var fabric = agents.fabric();
@@ -174,9 +174,9 @@ public final class ConnectivityCommand extends CommandGroup {
                     images.put(pod.node(), pod.json().at("/spec/containers/0/image").asText());
                 }
             }
-            return new ConnectivityRun.Target(
+            return new ConnectivityRun.TargetCluster(
                     client,
-                    ConnectivityFacts.of(
+                    ConnectivityTestInputs.of(
                             KubeApiClient.JSON.readTree(status.out()),
                             fabric,
                             objects,

@@ -61,7 +61,10 @@ final class ConnectivityNamespace {
     void open(List<String> pullSecrets) throws IOException {
         createNamespace();
         deleteAbandoned();
-        create("serviceaccounts", ProbeObjects.named("v1", "ServiceAccount", ProbeObjects.ACCOUNT));
+        create(
+                "serviceaccounts",
+                ProbeKubernetesObjects.named(
+                        "v1", "ServiceAccount", ProbeKubernetesObjects.ACCOUNT));
         for (var secret : pullSecrets) {
             try {
                 var original =
@@ -69,7 +72,7 @@ final class ConnectivityNamespace {
                 if (original.isMissingNode()) {
                     throw new IOException("the Secret does not exist");
                 }
-                var copy = ProbeObjects.named("v1", "Secret", secret);
+                var copy = ProbeKubernetesObjects.named("v1", "Secret", secret);
                 copy.set("type", original.path("type"));
                 copy.set("data", original.path("data"));
                 create("secrets", copy);
@@ -85,7 +88,7 @@ final class ConnectivityNamespace {
         if (deleted) {
             throw new IOException("interrupted");
         }
-        var namespace = ProbeObjects.named("v1", "Namespace", name);
+        var namespace = ProbeKubernetesObjects.named("v1", "Namespace", name);
         namespace
                 .withObject("/metadata/labels")
                 .put(LABEL, "true")
@@ -214,7 +217,7 @@ final class ConnectivityNamespace {
             for (var pod : client.list(path(namespace) + "/pods")) {
                 var node = pod.at("/spec/nodeName").asText();
                 if (client.list("/api/v1/nodes?fieldSelector=metadata.name%3D" + node).stream()
-                        .noneMatch(ConnectivityFacts::isReady)) {
+                        .noneMatch(ConnectivityTestInputs::isReady)) {
                     forceDelete(namespace, pod);
                 }
             }

@@ -3,7 +3,7 @@
 package io.selvedge.cli.connectivity;
 
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
-import io.selvedge.cli.connectivity.ConnectivityFacts.Host;
+import io.selvedge.cli.connectivity.ConnectivityTestInputs.TestNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -21,14 +21,19 @@ record ConnectivityPlan(List<TestedPath> paths, List<CheckResult> known) {
      * @param toPeer on a forbidden path, a node that must reach the server, as a positive control
      */
     record TestedPath(
-            PathKind kind, Host from, Host to, Set<TestKind> tests, Host fromPeer, Host toPeer) {
-        List<Host> hosts() {
+            PathKind kind,
+            TestNode from,
+            TestNode to,
+            Set<ConnectivityTestKind> tests,
+            TestNode fromPeer,
+            TestNode toPeer) {
+        List<TestNode> hosts() {
             return List.of(from, to, fromPeer, toPeer);
         }
     }
 
     /** Returns the nodes that run test pods. */
-    List<Host> hosts() {
+    List<TestNode> hosts() {
         return paths.stream().flatMap(path -> path.hosts().stream()).distinct().toList();
     }
 

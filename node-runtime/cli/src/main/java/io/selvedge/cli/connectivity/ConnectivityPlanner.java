@@ -3,8 +3,8 @@
 package io.selvedge.cli.connectivity;
 
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
-import io.selvedge.cli.connectivity.ConnectivityFacts.Host;
 import io.selvedge.cli.connectivity.ConnectivityPlan.TestedPath;
+import io.selvedge.cli.connectivity.ConnectivityTestInputs.TestNode;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import java.util.ArrayList;
@@ -29,30 +29,30 @@ import org.jspecify.annotations.Nullable;
 final class ConnectivityPlanner {
     static final int MAX_NAMED_NODES = 32;
 
-    private record Pair(Host first, Host second) {}
+    private record NodePair(TestNode first, TestNode second) {}
 
-    private final ConnectivityFacts local;
-    private final @Nullable ConnectivityFacts remote;
-    private final Set<TestKind> tests;
+    private final ConnectivityTestInputs local;
+    private final @Nullable ConnectivityTestInputs remote;
+    private final Set<ConnectivityTestKind> tests;
     private final boolean restricted;
-    private final List<Host> hosts;
-    private final List<Host> edges;
-    private final List<Host> cloud;
-    private final Set<Host> selected = new HashSet<>();
+    private final List<TestNode> hosts;
+    private final List<TestNode> edges;
+    private final List<TestNode> cloud;
+    private final Set<TestNode> selected = new HashSet<>();
     private final List<TestedPath> paths = new ArrayList<>();
     private final List<CheckResult> known = new ArrayList<>();
 
     private ConnectivityPlanner(
-            ConnectivityFacts local,
-            @Nullable ConnectivityFacts remote,
-            Set<TestKind> tests,
+            ConnectivityTestInputs local,
+            @Nullable ConnectivityTestInputs remote,
+            Set<ConnectivityTestKind> tests,
             Set<String> nodes) {
         this.local = local;
         this.remote = remote;
         this.tests = tests;
         this.restricted = !nodes.isEmpty();
         this.hosts = filter(local.hosts(), host -> nodes.isEmpty() || nodes.contains(host.name()));
-        this.edges = filter(hosts, Host::isEdge);
+        this.edges = filter(hosts, TestNode::isEdge);
         this.cloud = filter(hosts, host -> !host.isEdge());
     }
 
@@ -64,16 +64,18 @@ final class ConnectivityPlanner {
      *     the planner selects the nodes
      */
     static ConnectivityPlan plan(
-            ConnectivityFacts local,
-            @Nullable ConnectivityFacts remote,
-            Set<TestKind> tests,
+            ConnectivityTestInputs local,
+            @Nullable ConnectivityTestInputs remote,
+            Set<ConnectivityTestKind> tests,
             Set<String> nodes) {
         validate(local, remote, nodes);
         return new ConnectivityPlanner(local, remote, tests, nodes).coverAllKinds();
     }
 
     private static void validate(
-            ConnectivityFacts local, @Nullable ConnectivityFacts remote, Set<String> nodes) {
+            ConnectivityTestInputs local,
+            @Nullable ConnectivityTestInputs remote,
+            Set<String> nodes) {
         if (nodes.size() > MAX_NAMED_NODES) {
             throw new CommandException(
                     ExitCode.USAGE, "--nodes accepts at most %d nodes".formatted(MAX_NAMED_NODES));
@@ -114,14 +116,14 @@ final class ConnectivityPlanner {
             for (var host : hosts) {
                 var peer = selectedPeer(host);
                 if (paths.stream().noneMatch(path -> isAllowedFrom(path, host))) {
-                    add(kindBetween(peer, host, tunnels), new Pair(peer, host));
+                    add(kindBetween(peer, host, tunnels), new NodePair(peer, host));
                 }
             }
         }
         if (!restricted && edges.isEmpty() && !local.unavailableEdges().isEmpty()) {
             failWithoutEdges(local.unavailableEdges().getFirst());
         }
-        if (tests.contains(TestKind.POD)) {
+        if (tests.contains(ConnectivityTestKind.POD)) {
             local.clusters().forEach(this::reportConnectorPath);
         }
         paths.sort(Comparator.comparing(TestedPath::kind));
@@ -148,23 +150,23 @@ final class ConnectivityPlanner {
         }
     }
 
-    private static boolean isAllowedFrom(TestedPath path, Host host) {
+    private static boolean isAllowedFrom(TestedPath path, TestNode host) {
         return path.from().equals(host) && !path.to().equals(host) && !path.kind().isForbidden();
     }
 
-    private Stream<Pair> candidates(PathKind kind, Map<PathKind, Set<Pair>> tunnels) {
+    private Stream<NodePair> candidates(PathKind kind, Map<PathKind, Set<NodePair>> tunnels) {
         var open = filter(edges, edge -> !edge.isolated());
         var gateways = filter(cloud, this::reachesEdges);
         return switch (kind) {
-            case SAME_EDGE -> edges.stream().map(edge -> new Pair(edge, edge));
-            case SAME_CLOUD_NODE -> cloud.stream().map(node -> new Pair(node, node));
+            case SAME_EDGE -> edges.stream().map(edge -> new NodePair(edge, edge));
+            case SAME_CLOUD_NODE -> cloud.stream().map(node -> new NodePair(node, node));
             case CLOUD_CLOUD -> product(cloud, cloud);
-            case CONNECTOR_EDGE -> product(filter(gateways, Host::isConnector), open);
+            case CONNECTOR_EDGE -> product(filter(gateways, TestNode::isConnector), open);
             case AGENT_EDGE -> product(filter(gateways, node -> !node.isConnector()), open);
-            case TCP_FALLBACK -> product(gateways, filter(open, Host::usesTcp));
+            case TCP_FALLBACK -> product(gateways, filter(open, TestNode::usesTcp));
             case LAN, DIRECT, RELAYED, UNHEALTHY_TUNNEL ->
                     tunnels.getOrDefault(kind, Set.of()).stream();
-            case ISOLATED_EDGE -> product(cloud, filter(edges, Host::isolated));
+            case ISOLATED_EDGE -> product(cloud, filter(edges, TestNode::isolated));
             case NO_COMMUNITY -> firstPair(edges, edges, false);
             case CROSS_CLUSTER, CROSS_CLUSTER_NO_COMMUNITY ->
                     remote == null
@@ -177,34 +179,35 @@ final class ConnectivityPlanner {
     }
 
     /** Returns the nodes that a shared Community can name. Cloud agents follow the connectors. */
-    private static List<Host> communityMembers(List<Host> all) {
+    private static List<TestNode> communityMembers(List<TestNode> all) {
         return filter(all, host -> host.isEdge() || host.isConnector());
     }
 
     /** Returns false for connectors whose own pods reach only the edges that prefer them. */
-    private boolean reachesEdges(Host node) {
+    private boolean reachesEdges(TestNode node) {
         return !node.isConnector() || local.connectors() < 2 || !local.cloudCni().equals("calico");
     }
 
     /** Pairs the best node of the first list with every other node of the second list. */
-    private Stream<Pair> product(List<Host> first, List<Host> second) {
+    private Stream<NodePair> product(List<TestNode> first, List<TestNode> second) {
         return selectedFirst(first).stream()
                 .limit(1)
                 .flatMap(one ->
                         second.stream()
                                 .filter(other -> !other.equals(one))
-                                .map(other -> new Pair(one, other)));
+                                .map(other -> new NodePair(one, other)));
     }
 
     /** Finds two nodes that do or do not share a Community. Equal memberships are tried once. */
-    private Stream<Pair> firstPair(List<Host> first, List<Host> second, boolean sharing) {
+    private Stream<NodePair> firstPair(
+            List<TestNode> first, List<TestNode> second, boolean sharing) {
         var others = selectedFirst(second);
         var tried = new HashSet<Set<String>>();
         for (var one : selectedFirst(first)) {
             if (tried.add(one.communities())) {
                 for (var other : others) {
                     if (one.sharesCommunity(other) == sharing && !one.equals(other)) {
-                        return Stream.of(new Pair(one, other));
+                        return Stream.of(new NodePair(one, other));
                     }
                 }
             }
@@ -213,9 +216,9 @@ final class ConnectivityPlanner {
     }
 
     /** Groups the pairs of nodes that may communicate by the state of their tunnel. */
-    private Map<PathKind, Set<Pair>> pairsByTunnel() {
-        var byName = hosts.stream().collect(Collectors.toMap(Host::name, host -> host));
-        var pairs = new HashMap<PathKind, Set<Pair>>();
+    private Map<PathKind, Set<NodePair>> pairsByTunnel() {
+        var byName = hosts.stream().collect(Collectors.toMap(TestNode::name, host -> host));
+        var pairs = new HashMap<PathKind, Set<NodePair>>();
         var reported = new HashSet<Set<String>>();
         for (var tunnel : local.tunnels()) {
             var low = byName.get(tunnel.low());
@@ -233,24 +236,25 @@ final class ConnectivityPlanner {
                         default -> PathKind.UNHEALTHY_TUNNEL;
                     };
             if (kind == PathKind.UNHEALTHY_TUNNEL || (low.isEdge() && high.isEdge())) {
-                pairs.computeIfAbsent(kind, _ -> new LinkedHashSet<>()).add(new Pair(low, high));
+                pairs.computeIfAbsent(kind, _ -> new LinkedHashSet<>())
+                        .add(new NodePair(low, high));
             }
         }
         // Members of a Community without a reported tunnel must not look like an absent path.
-        var previousMember = new HashMap<String, Host>();
+        var previousMember = new HashMap<String, TestNode>();
         for (var edge : edges) {
             for (var community : edge.communities()) {
                 var previous = previousMember.put(community, edge);
                 if (previous != null && !reported.contains(Set.of(previous.name(), edge.name()))) {
                     pairs.computeIfAbsent(PathKind.UNHEALTHY_TUNNEL, _ -> new LinkedHashSet<>())
-                            .add(new Pair(previous, edge));
+                            .add(new NodePair(previous, edge));
                 }
             }
         }
         return pairs;
     }
 
-    private boolean isAllowed(Host one, Host other) {
+    private boolean isAllowed(TestNode one, TestNode other) {
         if (one.equals(other)) {
             return false;
         }
@@ -261,7 +265,7 @@ final class ConnectivityPlanner {
     }
 
     /** Returns a node that may communicate with the given node, or else that node itself. */
-    private Host selectedPeer(Host host) {
+    private TestNode selectedPeer(TestNode host) {
         if (!host.cluster().equals(local.name())) {
             return host;
         }
@@ -272,7 +276,8 @@ final class ConnectivityPlanner {
                 .orElse(allowed.isEmpty() ? host : allowed.getFirst());
     }
 
-    private static PathKind kindBetween(Host peer, Host host, Map<PathKind, Set<Pair>> tunnels) {
+    private static PathKind kindBetween(
+            TestNode peer, TestNode host, Map<PathKind, Set<NodePair>> tunnels) {
         if (peer.equals(host)) {
             return host.isEdge() ? PathKind.SAME_EDGE : PathKind.SAME_CLOUD_NODE;
         }
@@ -281,7 +286,7 @@ final class ConnectivityPlanner {
                     ? PathKind.CONNECTOR_EDGE
                     : PathKind.AGENT_EDGE;
         }
-        var both = Set.of(new Pair(peer, host), new Pair(host, peer));
+        var both = Set.of(new NodePair(peer, host), new NodePair(host, peer));
         return Stream.of(PathKind.LAN, PathKind.DIRECT, PathKind.RELAYED)
                 .filter(kind -> !Collections.disjoint(tunnels.getOrDefault(kind, Set.of()), both))
                 .findFirst()
@@ -289,33 +294,33 @@ final class ConnectivityPlanner {
     }
 
     /** Prefers selected nodes, and leaves edges with a TCP tunnel to their own kind of path. */
-    private int cost(Pair pair) {
+    private int cost(NodePair pair) {
         return Stream.of(pair.first(), pair.second())
                 .mapToInt(host -> (selected.contains(host) ? 0 : 1) + (host.usesTcp() ? 3 : 0))
                 .sum();
     }
 
-    private List<Host> selectedFirst(List<Host> all) {
+    private List<TestNode> selectedFirst(List<TestNode> all) {
         return all.stream()
                 .sorted(
-                        Comparator.comparing((Host host) -> !selected.contains(host))
+                        Comparator.comparing((TestNode host) -> !selected.contains(host))
                                 .thenComparing(host -> !host.isConnector()))
                 .toList();
     }
 
-    private void add(PathKind kind, Pair pair) {
+    private void add(PathKind kind, NodePair pair) {
         addDirection(kind, pair.first(), pair.second());
         addDirection(kind, pair.second(), pair.first());
     }
 
-    private void addDirection(PathKind kind, Host from, Host to) {
+    private void addDirection(PathKind kind, TestNode from, TestNode to) {
         var supported = EnumSet.copyOf(tests);
         supported.removeIf(test -> !kind.supports(test));
         var obstacle = local.policyObstacle(to);
-        if (!obstacle.isEmpty() && supported.remove(TestKind.POLICY)) {
+        if (!obstacle.isEmpty() && supported.remove(ConnectivityTestKind.POLICY)) {
             var skipped =
                     new CheckResult(
-                            TestKind.POLICY,
+                            ConnectivityTestKind.POLICY,
                             kind,
                             from.label(),
                             to.label(),
@@ -363,7 +368,7 @@ final class ConnectivityPlanner {
     /**
      * Reports the result of the connectors' own probes, which needs no access to the other cluster.
      */
-    private void reportConnectorPath(ConnectivityFacts.PeerCluster peer) {
+    private void reportConnectorPath(ConnectivityTestInputs.RemoteCluster peer) {
         var outcome =
                 switch (peer.state()) {
                     case "direct", "relayed" -> Outcome.PASSED;
@@ -379,7 +384,7 @@ final class ConnectivityPlanner {
                                         peer.problem().isEmpty() ? "" : ": " + peer.problem());
         known.add(
                 new CheckResult(
-                        TestKind.POD,
+                        ConnectivityTestKind.POD,
                         PathKind.CROSS_CLUSTER,
                         connectorName(),
                         peer.name() + ".connector",
@@ -389,11 +394,11 @@ final class ConnectivityPlanner {
     }
 
     private String connectorName() {
-        var connectors = filter(local.hosts(), Host::isConnector);
+        var connectors = filter(local.hosts(), TestNode::isConnector);
         return connectors.isEmpty() ? local.name() + ".connector" : connectors.getFirst().name();
     }
 
-    private static List<Host> filter(List<Host> all, Predicate<Host> condition) {
+    private static List<TestNode> filter(List<TestNode> all, Predicate<TestNode> condition) {
         return all.stream().filter(condition).toList();
     }
 }

@@ -59,7 +59,7 @@ record ConnectivityReport(
                 .collect(Collectors.joining("\n"));
     }
 
-    private static String cell(List<CheckResult> row, TestKind test) {
+    private static String cell(List<CheckResult> row, ConnectivityTestKind test) {
         var outcomes =
                 row.stream().filter(each -> each.test() == test).map(CheckResult::outcome).toList();
         if (outcomes.contains(Outcome.FAILED)) {
@@ -157,7 +157,7 @@ record ConnectivityReport(
      * @param command for a failed check, the command that finds the cause
      */
     record Check(
-            TestKind test,
+            ConnectivityTestKind test,
             PathKind path,
             String from,
             String to,

@@ -4,9 +4,9 @@ package io.selvedge.cli.connectivity;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
-import io.selvedge.cli.connectivity.ConnectivityFacts.Host;
+import io.selvedge.cli.connectivity.ConnectivityTestInputs.TestNode;
+import io.selvedge.cli.connectivity.ProbeCheck.ClientPodRound;
 import io.selvedge.cli.connectivity.ProbeCheck.Probe;
-import io.selvedge.cli.connectivity.ProbeCheck.Round;
 import io.selvedge.kube.client.KubeApiClient;
 import java.io.IOException;
 import java.time.Duration;
@@ -41,9 +41,9 @@ final class ConnectivityRun {
     private static final Duration CLIENT_TIMEOUT = RETRY_PERIOD.multipliedBy(2).plusSeconds(30);
 
     /** A cluster in which the test creates pods. */
-    record Target(KubeApiClient client, ConnectivityFacts facts) {}
+    record TargetCluster(KubeApiClient client, ConnectivityTestInputs facts) {}
 
-    private record PodRef(Host host, String name) {}
+    private record PodRef(TestNode host, String name) {}
 
     private final ConnectivityPlan plan;
     private final Duration timeout;
@@ -52,14 +52,14 @@ final class ConnectivityRun {
     private final long deadline;
     private final Map<String, ConnectivityNamespace> namespaces = new LinkedHashMap<>();
     private final Map<String, List<String>> pullSecrets = new HashMap<>();
-    private final Map<Host, ProbeCheck.Server> servers = new HashMap<>();
-    private final Map<Host, String> startFailures = new HashMap<>();
-    private final Map<Probe, ProbeCheck.Answer> answers = new HashMap<>();
+    private final Map<TestNode, ProbeCheck.EchoServer> servers = new HashMap<>();
+    private final Map<TestNode, String> startFailures = new HashMap<>();
+    private final Map<Probe, ProbeCheck.ProbeResult> answers = new HashMap<>();
     private int clientCount;
 
     ConnectivityRun(
             ConnectivityPlan plan,
-            List<Target> targets,
+            List<TargetCluster> targets,
             Duration timeout,
             LongSupplier nanoClock,
             Consumer<String> progress) {
@@ -118,12 +118,14 @@ final class ConnectivityRun {
             var name = "echo-" + clusterIps.size();
             var namespace = namespace(host);
             progress.accept("starting %s/%s on %s".formatted(namespace.name(), name, host.name()));
-            namespace.create("pods", ProbeObjects.server(name, host, pullSecrets(host), timeout));
+            namespace.create(
+                    "pods", ProbeKubernetesObjects.server(name, host, pullSecrets(host), timeout));
             List<String> addresses = List.of();
             if (needsServices(host)) {
-                namespace.create("services", ProbeObjects.service(name, true));
-                var service = namespace.create("services", ProbeObjects.service(name, false));
-                addresses = ConnectivityFacts.texts(service.at("/spec/clusterIPs"));
+                namespace.create("services", ProbeKubernetesObjects.service(name, true));
+                var service =
+                        namespace.create("services", ProbeKubernetesObjects.service(name, false));
+                addresses = ConnectivityTestInputs.texts(service.at("/spec/clusterIPs"));
             }
             clusterIps.put(new PodRef(host, name), addresses);
         }
@@ -133,22 +135,23 @@ final class ConnectivityRun {
             if (isServing(pod)) {
                 servers.put(
                         ref.host(),
-                        new ProbeCheck.Server(
+                        new ProbeCheck.EchoServer(
                                 namespace(ref.host()).name(),
                                 ref.name(),
                                 byFamily(pod.at("/status/podIPs").findValuesAsText("ip")),
                                 byFamily(clusterIps.getOrDefault(ref, List.of()))));
             } else {
-                startFailures.put(ref.host(), ProbeObjects.describe(pod));
+                startFailures.put(ref.host(), ProbeKubernetesObjects.describe(pod));
             }
         });
     }
 
-    private boolean needsServices(Host host) {
+    private boolean needsServices(TestNode host) {
         return plan.paths().stream()
                 .filter(path -> path.to().equals(host))
                 .flatMap(path -> path.tests().stream())
-                .anyMatch(test -> test == TestKind.SERVICE || test == TestKind.DNS);
+                .anyMatch(test ->
+                        test == ConnectivityTestKind.SERVICE || test == ConnectivityTestKind.DNS);
     }
 
     private List<CheckResult> runChecks() throws IOException {
@@ -173,7 +176,7 @@ final class ConnectivityRun {
                 }
             }
         }
-        for (var round : Round.values()) {
+        for (var round : ClientPodRound.values()) {
             runRound(round, checks);
         }
         checks.forEach(check -> results.add(check.evaluate(answers)));
@@ -181,7 +184,7 @@ final class ConnectivityRun {
         return results;
     }
 
-    private void runRound(Round round, List<ProbeCheck> checks) throws IOException {
+    private void runRound(ClientPodRound round, List<ProbeCheck> checks) throws IOException {
         var byHost =
                 checks.stream()
                         .filter(check -> !check.hasFailedControl(answers))
@@ -195,27 +198,32 @@ final class ConnectivityRun {
             return;
         }
         progress.accept("checking " + round.subject());
-        if (round == Round.DENY || round == Round.ALLOW) {
+        if (round == ClientPodRound.DENY || round == ClientPodRound.ALLOW) {
             namespace(byHost.keySet().iterator().next())
                     .create(
                             "networkpolicies",
-                            round == Round.DENY
-                                    ? ProbeObjects.denyPolicy()
-                                    : ProbeObjects.allowPolicy());
+                            round == ClientPodRound.DENY
+                                    ? ProbeKubernetesObjects.denyPolicy()
+                                    : ProbeKubernetesObjects.allowPolicy());
         }
         var clients = new LinkedHashMap<PodRef, List<Probe>>();
         for (var entry : byHost.entrySet()) {
             var host = entry.getKey();
             var all = entry.getValue();
-            for (int from = 0; from < all.size(); from += ProbeObjects.MAX_PROBES_PER_POD) {
+            for (int from = 0;
+                    from < all.size();
+                    from += ProbeKubernetesObjects.MAX_PROBES_PER_POD) {
                 var probes =
                         all.subList(
-                                from, Math.min(all.size(), from + ProbeObjects.MAX_PROBES_PER_POD));
+                                from,
+                                Math.min(
+                                        all.size(),
+                                        from + ProbeKubernetesObjects.MAX_PROBES_PER_POD));
                 var name = "client-" + clientCount++;
                 namespace(host)
                         .create(
                                 "pods",
-                                ProbeObjects.client(
+                                ProbeKubernetesObjects.client(
                                         name, probes, pullSecrets(host), timeout, RETRY_PERIOD));
                 clients.put(new PodRef(host, name), probes);
             }
@@ -226,7 +234,7 @@ final class ConnectivityRun {
                     // Probes that --timeout has cut short get no answer, and are reported as such.
                     if (hasEnded(pod) || nanoClock.getAsLong() - deadline < 0) {
                         for (int id = 0; id < probes.size(); id++) {
-                            answers.put(probes.get(id), ProbeObjects.answer(pod, id));
+                            answers.put(probes.get(id), ProbeKubernetesObjects.answer(pod, id));
                         }
                     }
                 });
@@ -287,11 +295,11 @@ final class ConnectivityRun {
         return families;
     }
 
-    private ConnectivityNamespace namespace(Host host) {
+    private ConnectivityNamespace namespace(TestNode host) {
         return Objects.requireNonNull(namespaces.get(host.cluster()));
     }
 
-    private List<String> pullSecrets(Host host) {
+    private List<String> pullSecrets(TestNode host) {
         return pullSecrets.getOrDefault(host.cluster(), List.of());
     }
 }

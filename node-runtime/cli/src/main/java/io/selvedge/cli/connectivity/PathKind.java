@@ -43,12 +43,12 @@ enum PathKind {
     }
 
     /** Returns whether a test has checks for this kind of path. */
-    boolean supports(TestKind test) {
+    boolean supports(ConnectivityTestKind test) {
         return isForbidden()
-                ? test == TestKind.ISOLATION
-                : test == TestKind.POD
-                        || test == TestKind.MTU
-                        || (test != TestKind.ISOLATION && !crossesClusters());
+                ? test == ConnectivityTestKind.ISOLATION
+                : test == ConnectivityTestKind.POD
+                        || test == ConnectivityTestKind.MTU
+                        || (test != ConnectivityTestKind.ISOLATION && !crossesClusters());
     }
 
     @Override

@@ -3,8 +3,8 @@
 package io.selvedge.cli.connectivity;
 
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
-import io.selvedge.cli.connectivity.ConnectivityFacts.Host;
 import io.selvedge.cli.connectivity.ConnectivityPlan.TestedPath;
+import io.selvedge.cli.connectivity.ConnectivityTestInputs.TestNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -20,14 +20,19 @@ import java.util.stream.Stream;
  * @param controls the probes that must also meet their expectation. They show that the client and
  *     the server work, so that a broken pod cannot pass a check that expects no response.
  */
-record ProbeCheck(TestKind test, TestedPath path, String name, Probe probe, List<Probe> controls) {
+record ProbeCheck(
+        ConnectivityTestKind test,
+        TestedPath path,
+        String name,
+        Probe probe,
+        List<Probe> controls) {
     static final int PORT = 8080;
 
     /** The second port of each server, which the test's network policies always allow. */
     static final int CONTROL_PORT = 8081;
 
     /** A group of client pods that run at the same time. The rounds run in this order. */
-    enum Round {
+    enum ClientPodRound {
         BASELINE("pods, Services, DNS and MTU"),
         ISOLATION("isolation"),
         DENY("a policy that denies traffic"),
@@ -36,7 +41,7 @@ record ProbeCheck(TestKind test, TestedPath path, String name, Probe probe, List
 
         private final String subject;
 
-        Round(String subject) {
+        ClientPodRound(String subject) {
             this.subject = subject;
         }
 
@@ -54,8 +59,8 @@ record ProbeCheck(TestKind test, TestedPath path, String name, Probe probe, List
 
     /** An operation of {@code probe.sh} that a client pod on one node performs. */
     record Probe(
-            Round round,
-            Host from,
+            ClientPodRound round,
+            TestNode from,
             Expectation expectation,
             String operation,
             String target,
@@ -72,14 +77,14 @@ record ProbeCheck(TestKind test, TestedPath path, String name, Probe probe, List
     }
 
     /** The result of a probe, which is positive if the probe met its expectation. */
-    record Answer(boolean ok, String detail) {}
+    record ProbeResult(boolean ok, String detail) {}
 
     /**
      * A running echo server with its Services. The maps contain one address for each IP family.
      *
      * @param name the name of the pod and of its ClusterIP Service
      */
-    record Server(
+    record EchoServer(
             String namespace,
             String name,
             Map<String, String> podIps,
@@ -90,7 +95,7 @@ record ProbeCheck(TestKind test, TestedPath path, String name, Probe probe, List
     }
 
     /** Returns the checks of a path, for each IP family that the pods at both ends have. */
-    static List<ProbeCheck> of(TestedPath path, Function<Host, Server> servers) {
+    static List<ProbeCheck> of(TestedPath path, Function<TestNode, EchoServer> servers) {
         var checks = new ArrayList<ProbeCheck>();
         var families = new TreeSet<>(servers.apply(path.to()).podIps().keySet());
         families.retainAll(servers.apply(path.from()).podIps().keySet());
@@ -106,15 +111,16 @@ record ProbeCheck(TestKind test, TestedPath path, String name, Probe probe, List
     }
 
     /** Returns whether a control has failed, so that running the remaining probes is pointless. */
-    boolean hasFailedControl(Map<Probe, Answer> answers) {
+    boolean hasFailedControl(Map<Probe, ProbeResult> answers) {
         return controls.stream()
                 .map(answers::get)
                 .anyMatch(answer -> answer != null && !answer.ok());
     }
 
     /** Returns the result. A probe without an answer fails the check. */
-    CheckResult evaluate(Map<Probe, Answer> answers) {
-        var missing = new Answer(false, "the test timed out before this check; increase --timeout");
+    CheckResult evaluate(Map<Probe, ProbeResult> answers) {
+        var missing =
+                new ProbeResult(false, "the test timed out before this check; increase --timeout");
         var own = answers.getOrDefault(probe, missing);
         for (var control : controls) {
             var answer = answers.get(control);
@@ -139,10 +145,10 @@ record ProbeCheck(TestKind test, TestedPath path, String name, Probe probe, List
 
     /** Adds the checks of one test, path and IP family to a list. */
     private record Builder(
-            TestKind test,
+            ConnectivityTestKind test,
             TestedPath path,
             String family,
-            Function<Host, Server> servers,
+            Function<TestNode, EchoServer> servers,
             List<ProbeCheck> checks) {
         void addChecks() {
             var server = servers.apply(path.to());
@@ -183,7 +189,7 @@ record ProbeCheck(TestKind test, TestedPath path, String name, Probe probe, List
 
         private void addIsolation(String protocol) {
             var controls = new ArrayList<Probe>();
-            for (var round : List.of(Round.BASELINE, Round.ISOLATION)) {
+            for (var round : List.of(ClientPodRound.BASELINE, ClientPodRound.ISOLATION)) {
                 var client = hasFamily(path.toPeer()) ? path.toPeer() : path.to();
                 var server = hasFamily(path.fromPeer()) ? path.fromPeer() : path.from();
                 controls.add(open(round, client, protocol, address(path.to()), PORT));
@@ -191,28 +197,28 @@ record ProbeCheck(TestKind test, TestedPath path, String name, Probe probe, List
             }
             add(
                     protocol.toUpperCase(Locale.ROOT) + " is dropped",
-                    direct(Round.ISOLATION, Expectation.CLOSED, protocol, PORT),
+                    direct(ClientPodRound.ISOLATION, Expectation.CLOSED, protocol, PORT),
                     controls.toArray(Probe[]::new));
         }
 
         private void addPolicy(String protocol) {
             var name = protocol.toUpperCase(Locale.ROOT);
-            var before = direct(Round.BASELINE, Expectation.OPEN, protocol, PORT);
-            var denied = direct(Round.DENY, Expectation.CLOSING, protocol, PORT);
-            var allowed = direct(Round.ALLOW, Expectation.OPEN, protocol, PORT);
+            var before = direct(ClientPodRound.BASELINE, Expectation.OPEN, protocol, PORT);
+            var denied = direct(ClientPodRound.DENY, Expectation.CLOSING, protocol, PORT);
+            var allowed = direct(ClientPodRound.ALLOW, Expectation.OPEN, protocol, PORT);
             add(
                     name + " is denied",
                     denied,
                     before,
-                    direct(Round.DENY, Expectation.OPEN, protocol, CONTROL_PORT));
+                    direct(ClientPodRound.DENY, Expectation.OPEN, protocol, CONTROL_PORT));
             add(name + " is allowed by label", allowed, before, denied);
             add(
                     name + " is denied for other labels",
-                    direct(Round.OTHER_LABEL, Expectation.CLOSING, protocol, PORT),
+                    direct(ClientPodRound.OTHER_LABEL, Expectation.CLOSING, protocol, PORT),
                     before,
                     denied,
                     allowed,
-                    direct(Round.OTHER_LABEL, Expectation.OPEN, protocol, CONTROL_PORT));
+                    direct(ClientPodRound.OTHER_LABEL, Expectation.OPEN, protocol, CONTROL_PORT));
         }
 
         private void add(String name, Probe probe, Probe... controls) {
@@ -226,10 +232,11 @@ record ProbeCheck(TestKind test, TestedPath path, String name, Probe probe, List
         }
 
         private Probe baseline(String operation, String target, Object argument) {
-            return open(Round.BASELINE, path.from(), operation, target, argument);
+            return open(ClientPodRound.BASELINE, path.from(), operation, target, argument);
         }
 
-        private Probe direct(Round round, Expectation expectation, String protocol, int port) {
+        private Probe direct(
+                ClientPodRound round, Expectation expectation, String protocol, int port) {
             return new Probe(
                     round,
                     path.from(),
@@ -240,15 +247,19 @@ record ProbeCheck(TestKind test, TestedPath path, String name, Probe probe, List
         }
 
         private static Probe open(
-                Round round, Host from, String operation, String target, Object argument) {
+                ClientPodRound round,
+                TestNode from,
+                String operation,
+                String target,
+                Object argument) {
             return new Probe(round, from, Expectation.OPEN, operation, target, argument.toString());
         }
 
-        private boolean hasFamily(Host host) {
+        private boolean hasFamily(TestNode host) {
             return servers.apply(host).podIps().containsKey(family);
         }
 
-        private String address(Host host) {
+        private String address(TestNode host) {
             return Objects.requireNonNull(servers.apply(host).podIps().get(family));
         }
     }

@@ -50,7 +50,7 @@ final class ChartValues {
     }
 
     List<String> list(String path) {
-        return ClusterFacts.texts(get(path));
+        return KubernetesClusterFacts.texts(get(path));
     }
 
     boolean has(String path) {

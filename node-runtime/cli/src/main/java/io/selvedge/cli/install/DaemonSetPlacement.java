@@ -19,7 +19,7 @@ record DaemonSetPlacement(JsonNode daemonSet) {
     /** Returns whether the DaemonSet runs on a Node once that Node has the edge label. */
     boolean runsOnEdge(JsonNode node) {
         var labels = JSON.createObjectNode().put(NodeManifestParser.EDGE, "");
-        ClusterFacts.labels(node).forEachEntry(labels::set);
+        KubernetesClusterFacts.labels(node).forEachEntry(labels::set);
         var fields = JSON.createObjectNode().put("metadata.name", KubeApiClient.name(node));
         var terms = daemonSet.at(REQUIRED + "/nodeSelectorTerms");
         return daemonSet
@@ -102,6 +102,8 @@ record DaemonSetPlacement(JsonNode daemonSet) {
         }
         return "kubectl -n %s patch daemonset %s --type=merge -p '%s'"
                 .formatted(
-                        ClusterFacts.namespace(daemonSet), KubeApiClient.name(daemonSet), patch());
+                        KubernetesClusterFacts.namespace(daemonSet),
+                        KubeApiClient.name(daemonSet),
+                        patch());
     }
 }

@@ -27,7 +27,7 @@ import java.util.Base64;
 record FabricKeys(Path directory) {
     static final String RECORD = "selvedge-authority";
     static final String RECORD_PATH = "/api/v1/namespaces/kube-system/configmaps/" + RECORD;
-    static final String SECRET_PATH = InstallCluster.NAMESPACED + "secrets/authority";
+    static final String SECRET_PATH = InstallKubernetesClient.NAMESPACED + "secrets/authority";
 
     /** The file that marks keys that a cluster has received. */
     private static final String DELIVERED = "delivered";
@@ -38,7 +38,7 @@ record FabricKeys(Path directory) {
     /**
      * Returns the default directory. Its name includes the cluster's UID, as names often repeat.
      */
-    static FabricKeys inHome(String fabric, ClusterFacts facts) {
+    static FabricKeys inHome(String fabric, KubernetesClusterFacts facts) {
         var home = System.getenv().getOrDefault("HOME", System.getProperty("user.home"));
         var uid = facts.named("Namespace", "kube-system").at("/metadata/uid").asText();
         return new FabricKeys(
@@ -49,11 +49,12 @@ record FabricKeys(Path directory) {
     }
 
     /** Returns whether a host of the cluster has the keys of an authority, as far as is visible. */
-    static boolean isInCluster(ClusterFacts facts) {
+    static boolean isInCluster(KubernetesClusterFacts facts) {
         var cleanup = facts.named("DaemonSet", "uninstall");
         return facts.hasFabricRun()
                 || !facts.keyRecord().isMissingNode()
-                || (ClusterFacts.namespace(cleanup).equals("selvedge") && !isPurging(cleanup));
+                || (KubernetesClusterFacts.namespace(cleanup).equals("selvedge")
+                        && !isPurging(cleanup));
     }
 
     /** Returns whether the chart's DaemonSet {@code uninstall} also deletes the authority. */
@@ -70,7 +71,7 @@ record FabricKeys(Path directory) {
      * an authority. The authority deletes the Secret after it has stored the keys, and a Secret of
      * a later installation is newer than the record.
      */
-    static boolean areOnlyInSecret(ClusterFacts facts, JsonNode secret) {
+    static boolean areOnlyInSecret(KubernetesClusterFacts facts, JsonNode secret) {
         var created = "/metadata/creationTimestamp";
         var recorded = facts.named("ConfigMap", RECORD).at(created).asText();
         return !facts.hasFabricRun()
@@ -81,7 +82,7 @@ record FabricKeys(Path directory) {
 
     /** Returns the record of the keys. The root public key is empty if it is unknown. */
     static ObjectNode record(String fabric, String node, String root) {
-        var record = InstallCluster.object("v1", "ConfigMap", "kube-system/" + RECORD);
+        var record = InstallKubernetesClient.object("v1", "ConfigMap", "kube-system/" + RECORD);
         record.putObject("data").put("fabric", fabric).put("node", node).put("root", root);
         return record;
     }
@@ -107,7 +108,7 @@ record FabricKeys(Path directory) {
     }
 
     /** Returns whether the keys belong to a fabric that the cluster no longer has. */
-    boolean areFromEarlierFabric(ClusterFacts facts) {
+    boolean areFromEarlierFabric(KubernetesClusterFacts facts) {
         return !isInCluster(facts)
                 && (wereOnConnector() || Files.exists(directory.resolve(DELIVERED)));
     }
@@ -145,7 +146,7 @@ record FabricKeys(Path directory) {
     }
 
     /** Rejects keys that belong to another fabric than the given name or the cluster's record. */
-    void verify(String fabric, ClusterFacts facts) throws IOException {
+    void verify(String fabric, KubernetesClusterFacts facts) throws IOException {
         var own = new AuthorityDirectory(authority()).fabric();
         var recorded = facts.keyRecord().path("root").asText();
         if (!own.equals(fabric)) {
@@ -164,10 +165,10 @@ record FabricKeys(Path directory) {
     }
 
     /** Returns whether the operator's pods show that the running fabric has another root key. */
-    boolean areUnusedIn(ClusterFacts facts) throws IOException {
+    boolean areUnusedIn(KubernetesClusterFacts facts) throws IOException {
         var own = root();
         return facts.all("DaemonSet").stream()
-                .filter(set -> ClusterFacts.namespace(set).equals("selvedge"))
+                .filter(set -> KubernetesClusterFacts.namespace(set).equals("selvedge"))
                 .flatMap(set -> set.at("/spec/template/spec/containers/0/env").valueStream())
                 .anyMatch(each ->
                         each.path("name").asText().equals("SELVEDGE_ROOT")
@@ -181,7 +182,7 @@ record FabricKeys(Path directory) {
 
     /** Returns the Secret that delivers the authority's keys. It never contains the root key. */
     ObjectNode secret() throws IOException {
-        var secret = InstallCluster.object("v1", "Secret", "selvedge/authority");
+        var secret = InstallKubernetesClient.object("v1", "Secret", "selvedge/authority");
         for (var file : FirstConnectorSetup.FILES) {
             secret.withObject("/data")
                     .put(

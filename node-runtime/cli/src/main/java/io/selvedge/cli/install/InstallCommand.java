@@ -10,7 +10,7 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.TextTable;
-import io.selvedge.join.ClusterToken;
+import io.selvedge.join.ClusterSetToken;
 import io.selvedge.kube.client.KubeApiClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -42,7 +42,7 @@ import picocli.CommandLine.Spec;
             "  selvedge install --registry registry.example/selvedge --token-file token"
         })
 public final class InstallCommand implements Callable<Integer> {
-    @Mixin private ValueOptions given = new ValueOptions();
+    @Mixin private HelmValueOptions given = new HelmValueOptions();
 
     @Option(names = "--name", paramLabel = "NAME", description = "Name of the fabric.")
     private @Nullable String name;
@@ -137,7 +137,7 @@ public final class InstallCommand implements Callable<Integer> {
                     "Add a node affinity that keeps the CNI plugin and kube-proxy off the edges. This restarts their pods.")
     private boolean patchDaemonSets;
 
-    @Mixin private ReleaseOptions options = new ReleaseOptions();
+    @Mixin private HelmReleaseOptions options = new HelmReleaseOptions();
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -147,13 +147,14 @@ public final class InstallCommand implements Callable<Integer> {
         requireChoice("--framework", framework, "kubeedge", "openyurt", "superedge", "k3s", "none");
         requireChoice("--profile", profile, "production");
         var givenToken = readToken();
-        try (var session = new ReleaseSession(options, spec.commandLine().getErr())) {
+        try (var session = new HelmReleaseSteps(options, spec.commandLine().getErr())) {
             var release = session.readRelease();
             var facts = session.cluster().readFacts();
             requireSameVersion(release, session.chart());
             if (!options.dryRun.isSet()
                     && !facts.fabric().isMissingNode()
-                    && !ClusterFacts.annotation(facts.fabric(), "meta.helm.sh/release-name")
+                    && !KubernetesClusterFacts.annotation(
+                                    facts.fabric(), "meta.helm.sh/release-name")
                             .equals("selvedge")) {
                 throw new CommandException(
                         ExitCode.FAILED,
@@ -164,7 +165,7 @@ public final class InstallCommand implements Callable<Integer> {
             applyOptions(values);
             var clusterToken = takeToken(values, givenToken);
             var choices =
-                    new ValueDetector.Choices(
+                    new HelmValueDetector.InstallOptions(
                             framework,
                             edges == null
                                     ? null
@@ -172,10 +173,10 @@ public final class InstallCommand implements Callable<Integer> {
                             values.text("profile").equals("production"),
                             release.deployed().isPresent());
             var plan =
-                    new ValueDetector(facts, values, choices)
+                    new HelmValueDetector(facts, values, choices)
                             .plan(each -> PackagedChart.document("frameworks/" + each + ".yaml"));
             printPlan(session, facts, plan);
-            ReleaseSession.requireNoProblems(plan.problems());
+            HelmReleaseSteps.requireNoProblems(plan.problems());
             var checks = new PreflightChecks(facts, plan);
             boolean willPatch = patchDaemonSets && !options.dryRun.isSet();
             var failed = session.report(checks.run(session.probe(plan.edges()), willPatch), given);
@@ -183,10 +184,10 @@ public final class InstallCommand implements Callable<Integer> {
                 spec.commandLine().getOut().print(values.toYaml());
                 spec.commandLine().getOut().flush();
                 printManualSteps(session, facts, plan);
-                ReleaseSession.requirePassed(failed);
+                HelmReleaseSteps.requirePassed(failed);
                 return ExitCode.DONE.code();
             }
-            ReleaseSession.requirePassed(failed);
+            HelmReleaseSteps.requirePassed(failed);
             session.helm().validate(session.chart(), values.tree(), facts.version());
             if (!release.exists()) {
                 requireNoUnfinishedPurge(session.cluster(), facts);
@@ -205,7 +206,8 @@ public final class InstallCommand implements Callable<Integer> {
                 session.deploy(values);
             }
             if (clusterToken != null) {
-                var secret = InstallCluster.object("v1", "Secret", "selvedge/cluster-token");
+                var secret =
+                        InstallKubernetesClient.object("v1", "Secret", "selvedge/cluster-token");
                 secret.putObject("stringData").put("token", clusterToken.text());
                 session.cluster().apply(secret);
             }
@@ -235,8 +237,8 @@ public final class InstallCommand implements Callable<Integer> {
     }
 
     /** Plain Helm and an interrupted purge leave the record of keys that are being deleted. */
-    private static void requireNoUnfinishedPurge(InstallCluster cluster, ClusterFacts facts)
-            throws IOException {
+    private static void requireNoUnfinishedPurge(
+            InstallKubernetesClient cluster, KubernetesClusterFacts facts) throws IOException {
         if (FabricKeys.isPurging(facts.named("DaemonSet", "uninstall"))
                 && !facts.keyRecord().isMissingNode()
                 && cluster.get(FabricKeys.SECRET_PATH).isMissingNode()) {
@@ -278,13 +280,13 @@ public final class InstallCommand implements Callable<Integer> {
     }
 
     /** Removes the token from the values, so that Helm's history does not store it. */
-    private static @Nullable ClusterToken takeToken(
+    private static @Nullable ClusterSetToken takeToken(
             ChartValues values, @Nullable String givenToken) {
         var text = givenToken == null ? values.text(ChartValues.TOKEN) : givenToken;
         if (givenToken == null && text.isEmpty()) {
             return null;
         }
-        var parsed = ClusterToken.parse(text);
+        var parsed = ClusterSetToken.parse(text);
         values.remove(ChartValues.TOKEN);
         values.set("cluster.role", "member", "the token");
         values.detect("cluster.name", parsed.cluster(), "the token");
@@ -297,7 +299,8 @@ public final class InstallCommand implements Callable<Integer> {
         return parsed;
     }
 
-    private static void printPlan(ReleaseSession session, ClusterFacts facts, InstallPlan plan) {
+    private static void printPlan(
+            HelmReleaseSteps session, KubernetesClusterFacts facts, InstallPlan plan) {
         session.print(
                 "Cluster %s, edge framework: %s, edges: %s"
                         .formatted(
@@ -305,7 +308,7 @@ public final class InstallCommand implements Callable<Integer> {
                                 plan.framework(),
                                 plan.edges().isEmpty()
                                         ? "none"
-                                        : ClusterFacts.summarize(plan.edges())));
+                                        : KubernetesClusterFacts.summarize(plan.edges())));
         var table = new TextTable("SETTING", "VALUE", "SOURCE");
         plan.values().rows().forEach(table::row);
         session.print(table.toString().stripTrailing());
@@ -313,7 +316,7 @@ public final class InstallCommand implements Callable<Integer> {
     }
 
     private static void printManualSteps(
-            ReleaseSession session, ClusterFacts facts, InstallPlan plan) {
+            HelmReleaseSteps session, KubernetesClusterFacts facts, InstallPlan plan) {
         boolean needsKeys = !FabricKeys.isInCluster(facts);
         var steps = new ArrayList<>(plan.labelCommands());
         if (needsKeys) {
@@ -348,7 +351,8 @@ public final class InstallCommand implements Callable<Integer> {
      * them.
      */
     private @Nullable FabricKeys prepareKeys(
-            ReleaseSession session, ClusterFacts facts, InstallPlan plan) throws IOException {
+            HelmReleaseSteps session, KubernetesClusterFacts facts, InstallPlan plan)
+            throws IOException {
         var keys =
                 keyDirectory == null
                         ? FabricKeys.inHome(plan.name(), facts)
@@ -388,8 +392,8 @@ public final class InstallCommand implements Callable<Integer> {
     }
 
     private static void prepareCluster(
-            ReleaseSession session,
-            ClusterFacts facts,
+            HelmReleaseSteps session,
+            KubernetesClusterFacts facts,
             InstallPlan plan,
             List<DaemonSetPlacement> toPatch)
             throws IOException {
@@ -403,7 +407,7 @@ public final class InstallCommand implements Callable<Integer> {
             var patch = JSON.createObjectNode();
             patch.withObject("/metadata/labels").put(label[0], label[1]);
             cluster.patch(
-                    InstallCluster.object("v1", "Node", each.getKey()),
+                    InstallKubernetesClient.object("v1", "Node", each.getKey()),
                     PatchType.JSON_MERGE,
                     patch);
             session.print("labeled %s %s".formatted(each.getKey(), each.getValue()));
@@ -416,9 +420,9 @@ public final class InstallCommand implements Callable<Integer> {
                                 + KubeApiClient.name(set.daemonSet()));
             }
         }
-        if (!ClusterFacts.labels(facts.named("Namespace", "selvedge"))
+        if (!KubernetesClusterFacts.labels(facts.named("Namespace", "selvedge"))
                 .has(PreflightChecks.ENFORCE_LABEL)) {
-            var namespace = InstallCluster.object("v1", "Namespace", "selvedge");
+            var namespace = InstallKubernetesClient.object("v1", "Namespace", "selvedge");
             namespace
                     .withObject("/metadata/labels")
                     .put(PreflightChecks.ENFORCE_LABEL, "privileged");
@@ -427,7 +431,10 @@ public final class InstallCommand implements Callable<Integer> {
     }
 
     private static void deliverKeys(
-            InstallCluster cluster, ClusterFacts facts, InstallPlan plan, @Nullable FabricKeys keys)
+            InstallKubernetesClient cluster,
+            KubernetesClusterFacts facts,
+            InstallPlan plan,
+            @Nullable FabricKeys keys)
             throws IOException {
         var root = "";
         if (keys != null && !facts.hasFabricRun()) {
@@ -443,8 +450,8 @@ public final class InstallCommand implements Callable<Integer> {
     }
 
     private void finish(
-            ReleaseSession session,
-            ClusterFacts facts,
+            HelmReleaseSteps session,
+            KubernetesClusterFacts facts,
             InstallPlan plan,
             @Nullable FabricKeys keys,
             boolean withoutKeys)
@@ -461,7 +468,7 @@ public final class InstallCommand implements Callable<Integer> {
             if (keys != null
                     && next.remove(
                             session.cluster()
-                                    .get(InstallCluster.NAMESPACED + "configmaps/operator")
+                                    .get(InstallKubernetesClient.NAMESPACED + "configmaps/operator")
                                     .at("/data/ignoredSecret")
                                     .asText())) {
                 areKeysUsed = false;

@@ -34,7 +34,7 @@ record InstallPlan(
 
     /** Returns the name of the Node that stores the authority's keys. */
     String authorityNode() {
-        return ValueDetector.authorityNode(values);
+        return HelmValueDetector.authorityNode(values);
     }
 
     /** Returns one {@code kubectl label} command for each label to add. */

@@ -25,15 +25,16 @@ import java.util.stream.Stream;
 record InstallProgress(
         boolean isComplete, String summary, List<String> obstacles, List<String> notes) {
     /** Evaluates the Nodes, the Fabric, and the objects in the namespace {@code selvedge}. */
-    static InstallProgress of(ClusterFacts facts) {
+    static InstallProgress of(KubernetesClusterFacts facts) {
         var fabric = facts.fabric();
         var notes = new ArrayList<>(operatorNotes(facts));
         var obstacles = obstacles(facts);
         var ready =
                 facts.all("Pod").stream()
-                        .filter(pod -> ClusterFacts.labels(pod).has("selvedge.io/placement"))
                         .filter(pod ->
-                                ClusterFacts.isTrue(pod, "Ready")
+                                KubernetesClusterFacts.labels(pod).has("selvedge.io/placement"))
+                        .filter(pod ->
+                                KubernetesClusterFacts.isTrue(pod, "Ready")
                                         && !pod.path("metadata").has("deletionTimestamp"))
                         .map(pod -> pod.at("/spec/nodeName").asText())
                         .collect(Collectors.toSet());
@@ -56,7 +57,7 @@ record InstallProgress(
         if (!excluded.isEmpty()) {
             notes.add(
                     "these nodes are offline or still managed by FabEdge, and were not awaited: "
-                            + ClusterFacts.summarize(excluded));
+                            + KubernetesClusterFacts.summarize(excluded));
         }
         var count = "%d of %d nodes are healthy".formatted(healthy, healthy + waiting.size());
         var rollout = rolloutState(facts);
@@ -66,8 +67,8 @@ record InstallProgress(
         } else if (rollout.phase() == RolloutPhase.UPDATING) {
             step = rollout.message();
         } else if (!waiting.isEmpty() || healthy == 0) {
-            step = count + "; waiting for " + ClusterFacts.summarize(waiting);
-        } else if (excluded.isEmpty() && !ClusterFacts.isTrue(fabric, "Ready")) {
+            step = count + "; waiting for " + KubernetesClusterFacts.summarize(waiting);
+        } else if (excluded.isEmpty() && !KubernetesClusterFacts.isTrue(fabric, "Ready")) {
             // The condition calls a new node offline until the node answers the authority's
             // queries.
             step = count + "; waiting for the authority to confirm the tunnels";
@@ -80,7 +81,10 @@ record InstallProgress(
             }
             return new InstallProgress(true, count, List.of(), notes);
         }
-        if (ClusterFacts.condition(fabric, "Accepted").path("status").asText().equals("False")) {
+        if (KubernetesClusterFacts.condition(fabric, "Accepted")
+                .path("status")
+                .asText()
+                .equals("False")) {
             obstacles.add("the Fabric is not accepted: " + message(fabric, "Accepted"));
         }
         return new InstallProgress(false, step, obstacles, notes);
@@ -89,7 +93,7 @@ record InstallProgress(
     record RolloutState(RolloutPhase phase, String message) {}
 
     /** Returns the state of the rolling update, or the reason why the operator reports none. */
-    static RolloutState rolloutState(ClusterFacts facts) {
+    static RolloutState rolloutState(KubernetesClusterFacts facts) {
         for (var object : facts.all("Pod")) {
             var pod = AgentPod.of(object);
             if (pod.component().equals("cloud")
@@ -115,12 +119,12 @@ record InstallProgress(
                         RolloutPhase.UPDATING, "waiting for the operator to observe the release");
     }
 
-    static List<String> operatorNotes(ClusterFacts facts) {
+    static List<String> operatorNotes(KubernetesClusterFacts facts) {
         return facts.named("ConfigMap", "operator").at("/data/notes").asText().lines().toList();
     }
 
     /** Evaluates the DaemonSet that cleans the hosts. The notes name the hosts that are offline. */
-    static InstallProgress ofCleanup(ClusterFacts facts) {
+    static InstallProgress ofCleanup(KubernetesClusterFacts facts) {
         var set = facts.named("DaemonSet", "uninstall");
         var generation =
                 set.at("/metadata/annotations")
@@ -132,11 +136,11 @@ record InstallProgress(
                                 pod.at("/metadata/ownerReferences/0/uid")
                                         .equals(set.at("/metadata/uid")))
                         .filter(pod ->
-                                ClusterFacts.labels(pod)
+                                KubernetesClusterFacts.labels(pod)
                                         .path("pod-template-generation")
                                         .asText()
                                         .equals(generation))
-                        .filter(pod -> ClusterFacts.isTrue(pod, "Ready"))
+                        .filter(pod -> KubernetesClusterFacts.isTrue(pod, "Ready"))
                         .map(pod -> pod.at("/spec/nodeName").asText())
                         .collect(Collectors.toSet());
         var waiting = new ArrayList<String>();
@@ -149,23 +153,27 @@ record InstallProgress(
         }
         var note =
                 "the DaemonSet selvedge/uninstall, which cleans these offline hosts when they reconnect: "
-                        + ClusterFacts.summarize(offline);
+                        + KubernetesClusterFacts.summarize(offline);
         return new InstallProgress(
                 waiting.isEmpty(),
                 "%d of %d hosts are clean; waiting for %s"
                         .formatted(
                                 clean.size(),
                                 clean.size() + waiting.size(),
-                                ClusterFacts.summarize(waiting)),
+                                KubernetesClusterFacts.summarize(waiting)),
                 obstacles(facts),
                 offline.isEmpty() ? List.of() : List.of(note));
     }
 
     private static boolean isJoining(JsonNode fabric) {
-        return !ClusterFacts.annotation(fabric, "selvedge.io/cluster-token-secret").isEmpty()
-                && !ClusterFacts.isTrue(fabric, "Joined")
+        return !KubernetesClusterFacts.annotation(fabric, "selvedge.io/cluster-token-secret")
+                        .isEmpty()
+                && !KubernetesClusterFacts.isTrue(fabric, "Joined")
                 && !List.of("Left", "Removed")
-                        .contains(ClusterFacts.condition(fabric, "Joined").path("reason").asText());
+                        .contains(
+                                KubernetesClusterFacts.condition(fabric, "Joined")
+                                        .path("reason")
+                                        .asText());
     }
 
     private static boolean hasRole(JsonNode node) {
@@ -174,17 +182,17 @@ record InstallProgress(
                         NodeManifestParser.CLOUD_AGENT,
                         NodeManifestParser.AUTHORITY,
                         IntentAssembler.CONNECTOR_LABEL)
-                .anyMatch(ClusterFacts.labels(node)::has);
+                .anyMatch(KubernetesClusterFacts.labels(node)::has);
     }
 
     private static String message(JsonNode object, String conditionType) {
-        return ClusterFacts.condition(object, conditionType)
+        return KubernetesClusterFacts.condition(object, conditionType)
                 .path("message")
                 .asText("no status yet");
     }
 
     /** Returns the pods that cannot be created, scheduled or started. */
-    static List<String> obstacles(ClusterFacts facts) {
+    static List<String> obstacles(KubernetesClusterFacts facts) {
         var obstacles = new ArrayList<String>();
         // A pod that is being deleted blocks the host port of its successor for a short time.
         var settling =
@@ -201,7 +209,7 @@ record InstallProgress(
                 continue;
             }
             var subject = "pod %s on %s".formatted(pod.name(), pod.node());
-            if (ClusterFacts.condition(object, "PodScheduled")
+            if (KubernetesClusterFacts.condition(object, "PodScheduled")
                     .path("reason")
                     .asText()
                     .equals("Unschedulable")) {
@@ -234,7 +242,7 @@ record InstallProgress(
     }
 
     /** Returns whether the release has never run, because its images cannot be pulled. */
-    static boolean hasNeverStarted(ClusterFacts facts) {
+    static boolean hasNeverStarted(KubernetesClusterFacts facts) {
         return !facts.hasFabricRun()
                 && facts.all("Pod").stream().anyMatch(pod -> !unavailableImage(pod).isEmpty());
     }
@@ -261,7 +269,7 @@ record InstallProgress(
      * Returns the pods of the authority that fail with an outdated template. The operator cannot
      * replace such a pod, because the operator runs in it.
      */
-    static List<String> failingOutdatedPods(ClusterFacts facts) {
+    static List<String> failingOutdatedPods(KubernetesClusterFacts facts) {
         var hash =
                 facts.named("DaemonSet", "cloud")
                         .at("/spec/template/metadata/annotations")

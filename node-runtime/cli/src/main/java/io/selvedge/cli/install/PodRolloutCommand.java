@@ -45,7 +45,7 @@ public final class PodRolloutCommand implements Callable<Integer> {
         var out = spec.commandLine().getOut();
         try (var client = cluster.connect()) {
             var _ = new AgentPods(client).fabric();
-            var installation = new InstallCluster(client);
+            var installation = new InstallKubernetesClient(client);
             var poller =
                     new ProgressPoller(POLL_INTERVAL, Duration.ofSeconds(seconds), out::println);
             while (true) {

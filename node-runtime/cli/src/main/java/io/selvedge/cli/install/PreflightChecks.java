@@ -48,17 +48,17 @@ final class PreflightChecks {
      * @param denied the actions that the user may not perform; null if they were not checked
      * @param clusterDns the DNS servers for the pods of each edge whose kubelet responded
      */
-    record Probes(
+    record ProbeResults(
             @Nullable String helm,
             @Nullable List<String> denied,
             Map<String, List<String>> clusterDns) {}
 
-    private final ClusterFacts facts;
+    private final KubernetesClusterFacts facts;
     private final InstallPlan plan;
     private final ChartValues values;
     private final List<PreflightFinding> findings = new ArrayList<>();
 
-    PreflightChecks(ClusterFacts facts, InstallPlan plan) {
+    PreflightChecks(KubernetesClusterFacts facts, InstallPlan plan) {
         this.facts = facts;
         this.plan = plan;
         this.values = plan.values();
@@ -69,7 +69,7 @@ final class PreflightChecks {
      *
      * @param willPatch whether the installation itself keeps other DaemonSets off the edges
      */
-    List<PreflightFinding> run(Probes probes, boolean willPatch) {
+    List<PreflightFinding> run(ProbeResults probes, boolean willPatch) {
         findings.addAll(checkTools(facts, probes));
         checkPodSecurity();
         checkCidrs();
@@ -85,7 +85,7 @@ final class PreflightChecks {
     }
 
     /** Checks the versions and the permissions, which an upgrade also needs. */
-    static List<PreflightFinding> checkTools(ClusterFacts facts, Probes probes) {
+    static List<PreflightFinding> checkTools(KubernetesClusterFacts facts, ProbeResults probes) {
         var findings = new ArrayList<PreflightFinding>();
         var helm = probes.helm();
         if (helm != null) {
@@ -134,7 +134,7 @@ final class PreflightChecks {
 
     private void checkPodSecurity() {
         var level =
-                ClusterFacts.labels(facts.named("Namespace", "selvedge"))
+                KubernetesClusterFacts.labels(facts.named("Namespace", "selvedge"))
                         .path(ENFORCE_LABEL)
                         .asText();
         if (level.isEmpty() || level.equals("privileged")) {
@@ -168,16 +168,16 @@ final class PreflightChecks {
             var texts =
                     values.get(path).isArray()
                             ? values.list(path)
-                            : ClusterFacts.split(values.text(path));
+                            : KubernetesClusterFacts.split(values.text(path));
             for (var text : texts) {
-                if (ClusterFacts.cidrs(List.of(text)).isEmpty()) {
+                if (KubernetesClusterFacts.cidrs(List.of(text)).isEmpty()) {
                     fail(
                             "cidrs",
                             "%s contains '%s', which is not a CIDR".formatted(path, text),
                             "use a form such as 10.244.0.0/16, with no host bits set");
                 }
             }
-            var cidrs = ClusterFacts.cidrs(texts);
+            var cidrs = KubernetesClusterFacts.cidrs(texts);
             // The pools of the edges may be part of the pod CIDRs.
             boolean isPool = name.startsWith("edge");
             ranges.forEach((other, earlier) -> {
@@ -188,23 +188,23 @@ final class PreflightChecks {
             ranges.put(path, cidrs);
             pools.addAll(isPool ? cidrs : List.of());
         }
-        for (var pool : ValueDetector.calicoPools(facts)) {
+        for (var pool : HelmValueDetector.calicoPools(facts)) {
             rejectOverlap(
                     "the edges' pod CIDR",
                     pools,
                     "Calico's IPPool " + KubeApiClient.name(pool),
-                    ClusterFacts.cidrs(List.of(pool.at("/spec/cidr").asText())));
+                    KubernetesClusterFacts.cidrs(List.of(pool.at("/spec/cidr").asText())));
         }
         ranges.forEach((path, cidrs) -> {
             var inside =
                     nodeNames(node ->
-                            ClusterFacts.hostCidrs(node).stream()
+                            KubernetesClusterFacts.hostCidrs(node).stream()
                                     .anyMatch(host -> cidrs.stream().anyMatch(host::overlaps)));
             if (!inside.isEmpty()) {
                 fail(
                         "cidrs",
                         "%s contains the address of %s"
-                                .formatted(path, ClusterFacts.summarize(inside)),
+                                .formatted(path, KubernetesClusterFacts.summarize(inside)),
                         "use a range that no host network uses");
             }
         });
@@ -213,7 +213,8 @@ final class PreflightChecks {
             pods.addAll(ranges.getOrDefault("cluster.clusterCIDR", List.of()));
             var outside =
                     nodeNames(node ->
-                            ClusterFacts.cidrs(ClusterFacts.texts(node.at("/spec/podCIDRs")))
+                            KubernetesClusterFacts.cidrs(
+                                            KubernetesClusterFacts.texts(node.at("/spec/podCIDRs")))
                                     .stream()
                                     .anyMatch(own ->
                                             pods.stream().noneMatch(range -> range.contains(own))));
@@ -221,19 +222,21 @@ final class PreflightChecks {
                 fail(
                         "cidrs",
                         "the pod CIDR of %s is outside cluster.clusterCIDR"
-                                .formatted(ClusterFacts.summarize(outside)),
+                                .formatted(KubernetesClusterFacts.summarize(outside)),
                         "pass --pod-cidr with all pod CIDRs of the cluster");
             }
             var without =
                     nodeNames(node ->
                             plan.edges().contains(KubeApiClient.name(node))
                                     && node.at("/spec/podCIDRs").isEmpty()
-                                    && ClusterFacts.annotation(node, NodeManifestParser.SUBNETS)
+                                    && KubernetesClusterFacts.annotation(
+                                                    node, NodeManifestParser.SUBNETS)
                                             .isEmpty());
             if (!without.isEmpty() && pools.isEmpty()) {
                 fail(
                         "cidrs",
-                        "Kubernetes has assigned no pod CIDR to " + ClusterFacts.summarize(without),
+                        "Kubernetes has assigned no pod CIDR to "
+                                + KubernetesClusterFacts.summarize(without),
                         "pass --edge-pod-cidr with an unused range");
             }
         }
@@ -268,7 +271,7 @@ final class PreflightChecks {
         var conflicts = new TreeSet<String>();
         for (var pod : facts.all("Pod")) {
             var node = pod.at("/spec/nodeName").asText();
-            if (ClusterFacts.namespace(pod).equals("selvedge")
+            if (KubernetesClusterFacts.namespace(pod).equals("selvedge")
                     || isAwaitingMigration(facts.named("Node", node))) {
                 continue;
             }
@@ -278,7 +281,7 @@ final class PreflightChecks {
                         "FabEdge's connector uses the IKE ports on " + node,
                         "pass --connector with another cloud node");
             }
-            for (var port : ClusterFacts.hostPorts(pod.path("spec"))) {
+            for (var port : KubernetesClusterFacts.hostPorts(pod.path("spec"))) {
                 if ((node.equals(plan.connector()) ? onConnector : everywhere).contains(port)
                         || port.equals("TCP 7950")) {
                     conflicts.add(
@@ -286,7 +289,7 @@ final class PreflightChecks {
                                     .formatted(
                                             port,
                                             node,
-                                            ClusterFacts.namespace(pod),
+                                            KubernetesClusterFacts.namespace(pod),
                                             KubeApiClient.name(pod)));
                 }
             }
@@ -294,7 +297,7 @@ final class PreflightChecks {
         if (!conflicts.isEmpty()) {
             fail(
                     "ports",
-                    "other pods use " + ClusterFacts.summarize(conflicts),
+                    "other pods use " + KubernetesClusterFacts.summarize(conflicts),
                     "move these pods to other nodes or ports");
         }
         if (facts.named("Deployment", "fabedge-operator") instanceof ObjectNode operator
@@ -302,7 +305,8 @@ final class PreflightChecks {
             fail(
                     "ports",
                     "FabEdge manages the edges and uses their IKE ports",
-                    "selvedge migrate prepare --namespace " + ClusterFacts.namespace(operator));
+                    "selvedge migrate prepare --namespace "
+                            + KubernetesClusterFacts.namespace(operator));
         }
         passIfUnchanged(before, "ports", "no other pod declares Selvedge's host ports");
         var addresses = values.list("cluster.connectorPublicAddresses");
@@ -323,7 +327,7 @@ final class PreflightChecks {
 
     /** Returns whether FabEdge still manages an edge, so that Selvedge starts no pod there. */
     static boolean isAwaitingMigration(JsonNode node) {
-        return ClusterFacts.labels(node).has(NodeManifestParser.MIGRATION);
+        return KubernetesClusterFacts.labels(node).has(NodeManifestParser.MIGRATION);
     }
 
     /** Returns the DaemonSets of CNI plugins and of kube-proxy that must be kept off the edges. */
@@ -390,7 +394,7 @@ final class PreflightChecks {
                     "Flannel uses the backend " + backend,
                     "configure the backend vxlan or host-gw");
         }
-        for (var pool : ValueDetector.calicoPools(facts)) {
+        for (var pool : HelmValueDetector.calicoPools(facts)) {
             if (Stream.of("ipipMode", "vxlanMode")
                     .allMatch(
                             mode -> pool.path("spec").path(mode).asText("Never").equals("Never"))) {
@@ -464,7 +468,8 @@ final class PreflightChecks {
         var accepted = new ArrayList<>(List.of(NODE_DNS));
         if (values.get("dns.redirectKubeDNS").asBoolean(true)) {
             accepted.addAll(
-                    ClusterFacts.texts(facts.named("Service", "kube-dns").at("/spec/clusterIPs")));
+                    KubernetesClusterFacts.texts(
+                            facts.named("Service", "kube-dns").at("/spec/clusterIPs")));
         }
         var wrong = new ArrayList<String>();
         var unknown = new ArrayList<String>();
@@ -481,7 +486,7 @@ final class PreflightChecks {
             warn(
                     "cluster-dns",
                     "the pods on %s do not use their node's DNS server"
-                            .formatted(ClusterFacts.summarize(wrong)),
+                            .formatted(KubernetesClusterFacts.summarize(wrong)),
                     fix);
         }
         if (!unknown.isEmpty()) {
@@ -489,7 +494,7 @@ final class PreflightChecks {
                     PreflightFinding.Outcome.UNCHECKED,
                     "cluster-dns",
                     "the API server did not provide the kubelet configuration of "
-                            + ClusterFacts.summarize(unknown),
+                            + KubernetesClusterFacts.summarize(unknown),
                     fix);
         }
         passIfUnchanged(before, "cluster-dns", "the pods of all edges use their node's DNS server");
@@ -509,10 +514,10 @@ final class PreflightChecks {
         if (!offline.isEmpty()) {
             warn(
                     "nodes",
-                    "these nodes are offline: " + ClusterFacts.summarize(offline),
+                    "these nodes are offline: " + KubernetesClusterFacts.summarize(offline),
                     "start them; they join when their kubelet reconnects");
         }
-        if (plan.edges().isEmpty() && !ValueDetector.isSingleNodeMember(facts, values)) {
+        if (plan.edges().isEmpty() && !HelmValueDetector.isSingleNodeMember(facts, values)) {
             warn(
                     "nodes",
                     "the cluster has no edges yet",
@@ -529,7 +534,7 @@ final class PreflightChecks {
                 .forEach(more -> connectors.add(more.path("node").asText()));
         for (var name : connectors) {
             var node = facts.named("Node", name);
-            if (ClusterFacts.isControlPlane(node)) {
+            if (KubernetesClusterFacts.isControlPlane(node)) {
                 fail(
                         "production",
                         "the connector %s is a control plane node, so its host has the credentials of the cluster"
@@ -550,7 +555,10 @@ final class PreflightChecks {
 
     /** A Node without a CNI plugin reports Ready=False, so only Unknown means offline. */
     static boolean isOffline(JsonNode node) {
-        return ClusterFacts.condition(node, "Ready").path("status").asText().equals("Unknown");
+        return KubernetesClusterFacts.condition(node, "Ready")
+                .path("status")
+                .asText()
+                .equals("Unknown");
     }
 
     private SortedSet<String> nodeNames(Predicate<JsonNode> test) {

@@ -33,8 +33,9 @@ import picocli.CommandLine.Spec;
         },
         footer = {"  selvedge uninstall", "  selvedge uninstall --purge --yes"})
 public final class UninstallCommand implements Callable<Integer> {
-    private static final String CLEANUP = InstallCluster.DAEMON_SETS + "/uninstall";
-    private static final String TOKEN_PATH = InstallCluster.NAMESPACED + "secrets/cluster-token";
+    private static final String CLEANUP = InstallKubernetesClient.DAEMON_SETS + "/uninstall";
+    private static final String TOKEN_PATH =
+            InstallKubernetesClient.NAMESPACED + "secrets/cluster-token";
 
     /** Makes the cleanup pods delete the authority too, on all nodes at the same time. */
     private static final String PURGE_PATCH =
@@ -58,14 +59,14 @@ public final class UninstallCommand implements Callable<Integer> {
 
     @Mixin private ConfirmationPrompt prompt = new ConfirmationPrompt();
 
-    @Mixin private ReleaseOptions options = new ReleaseOptions();
+    @Mixin private HelmReleaseOptions options = new HelmReleaseOptions();
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         var out = spec.commandLine().getOut();
-        try (var session = new ReleaseSession(options, spec.commandLine().getErr())) {
+        try (var session = new HelmReleaseSteps(options, spec.commandLine().getErr())) {
             var cluster = session.cluster();
             var release = cluster.readRelease();
             var facts = cluster.readFacts();
@@ -106,7 +107,7 @@ public final class UninstallCommand implements Callable<Integer> {
             prompt.confirm(action);
             var node =
                     release.exists()
-                            ? ValueDetector.authorityNode(values)
+                            ? HelmValueDetector.authorityNode(values)
                             : facts.keyRecord().path("node").asText("the authority's host");
             if (release.exists()) {
                 if (facts.hasFabricRun()) {
@@ -186,7 +187,8 @@ public final class UninstallCommand implements Callable<Integer> {
     }
 
     /** Returns the cleanup DaemonSet, or a missing node if it is absent or stays suspended. */
-    private static JsonNode readCleanup(InstallCluster cluster, boolean purges) throws IOException {
+    private static JsonNode readCleanup(InstallKubernetesClient cluster, boolean purges)
+            throws IOException {
         var cleanup = cluster.get(CLEANUP);
         var pod = cleanup.at("/spec/template/spec");
         // The chart's pre-install hook has the same name and selector, but cannot clean a host.
@@ -197,7 +199,7 @@ public final class UninstallCommand implements Callable<Integer> {
     }
 
     /** Rejects a fabric that would continue to run, because no Helm release contains it. */
-    static void requireOwnFabric(ClusterFacts facts, HelmRelease release) {
+    static void requireOwnFabric(KubernetesClusterFacts facts, HelmRelease release) {
         var fabric = facts.fabric();
         if (release.exists()
                 || fabric.isMissingNode()
@@ -205,7 +207,8 @@ public final class UninstallCommand implements Callable<Integer> {
             return;
         }
         boolean isInterrupted =
-                ClusterFacts.annotation(fabric, "meta.helm.sh/release-name").equals("selvedge");
+                KubernetesClusterFacts.annotation(fabric, "meta.helm.sh/release-name")
+                        .equals("selvedge");
         throw new CommandException(
                 ExitCode.FAILED,
                 "the Fabric %s does not belong to a Helm release named selvedge, and nothing was changed: %s"
@@ -217,10 +220,11 @@ public final class UninstallCommand implements Callable<Integer> {
     }
 
     /** Returns the error for a purge that no cleanup pod can perform. */
-    static CommandException purgeFailure(ClusterFacts facts, String authorityNode) {
+    static CommandException purgeFailure(KubernetesClusterFacts facts, String authorityNode) {
         var hosts = new TreeSet<>(List.of(authorityNode));
         facts.nodes().stream()
-                .filter(node -> ClusterFacts.labels(node).has(IntentAssembler.CONNECTOR_LABEL))
+                .filter(node ->
+                        KubernetesClusterFacts.labels(node).has(IntentAssembler.CONNECTOR_LABEL))
                 .forEach(node -> hosts.add(KubeApiClient.name(node)));
         return new CommandException(
                 ExitCode.FAILED,
@@ -230,7 +234,7 @@ public final class UninstallCommand implements Callable<Integer> {
                         .formatted(String.join(", ", hosts), FabricKeys.RECORD));
     }
 
-    private static void uninstallRelease(ReleaseSession session, boolean runHooks)
+    private static void uninstallRelease(HelmReleaseSteps session, boolean runHooks)
             throws IOException, InterruptedException {
         session.print("running Helm to uninstall the release");
         try {

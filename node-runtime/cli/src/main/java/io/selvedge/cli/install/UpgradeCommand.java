@@ -23,16 +23,16 @@ import picocli.CommandLine.Spec;
         },
         footer = {"  selvedge upgrade", "  selvedge upgrade --set monitoring.rules=true"})
 public final class UpgradeCommand implements Callable<Integer> {
-    @Mixin private ValueOptions given = new ValueOptions();
+    @Mixin private HelmValueOptions given = new HelmValueOptions();
 
-    @Mixin private ReleaseOptions options = new ReleaseOptions();
+    @Mixin private HelmReleaseOptions options = new HelmReleaseOptions();
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         var out = spec.commandLine().getOut();
-        try (var session = new ReleaseSession(options, spec.commandLine().getErr())) {
+        try (var session = new HelmReleaseSteps(options, spec.commandLine().getErr())) {
             var release = session.readRelease();
             var installed =
                     release.deployed()
@@ -42,7 +42,7 @@ public final class UpgradeCommand implements Callable<Integer> {
                                             "this cluster has no complete Helm release of Selvedge: run 'selvedge install'"));
             var facts = session.cluster().readFacts();
             var values = session.values(release, given);
-            ReleaseSession.requireNoProblems(ValueDetector.rejectedChanges(facts, values));
+            HelmReleaseSteps.requireNoProblems(HelmValueDetector.rejectedChanges(facts, values));
             var failed =
                     session.report(
                             PreflightChecks.checkTools(facts, session.probe(List.of())), given);
@@ -50,13 +50,13 @@ public final class UpgradeCommand implements Callable<Integer> {
             if (options.dryRun.isSet()) {
                 out.print(values.toYaml());
                 out.flush();
-                ReleaseSession.requirePassed(failed);
+                HelmReleaseSteps.requirePassed(failed);
                 return options.dryRun.report(
                         spec.commandLine().getErr(),
                         "would apply the CRDs and upgrade from %s to %s"
                                 .formatted(installed.appVersion(), version));
             }
-            ReleaseSession.requirePassed(failed);
+            HelmReleaseSteps.requirePassed(failed);
             session.helm().validate(session.chart(), values.tree(), facts.version());
             session.deploy(values);
             if (options.noWait) {

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 /**
  * The commands that install, upgrade and uninstall Selvedge in a Kubernetes cluster from a
- * workstation. {@code ValueDetector}, {@code PreflightChecks}, {@code HelmRelease} and {@code
+ * workstation. {@code HelmValueDetector}, {@code PreflightChecks}, {@code HelmRelease} and {@code
  * InstallProgress} make the decisions without I/O. The other classes read the cluster, run Helm and
  * write the keys.
  */

@@ -14,7 +14,7 @@ import java.util.Objects;
 /** Creates a file that only its owner can read, and that exists only once it is complete. */
 public final class DownloadedFile {
     /** Writes the content of a file. */
-    public interface Source {
+    public interface ContentWriter {
         /** Returns an exit code; any value other than 0 discards the content. */
         int writeTo(OutputStream out) throws IOException;
     }
@@ -22,7 +22,7 @@ public final class DownloadedFile {
     private DownloadedFile() {}
 
     /** Creates a file that must not exist yet, and returns the exit code of the source. */
-    static int create(Path file, Source source) throws IOException {
+    static int create(Path file, ContentWriter source) throws IOException {
         if (Files.exists(file)) {
             throw new CommandException(
                     ExitCode.USAGE,
@@ -32,7 +32,7 @@ public final class DownloadedFile {
     }
 
     /** Creates or replaces a file, and returns the exit code of the source. */
-    public static int replace(Path file, Source source) throws IOException {
+    public static int replace(Path file, ContentWriter source) throws IOException {
         var directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
         if (!Files.isDirectory(directory) || !Files.isWritable(directory)) {
             throw new CommandException(

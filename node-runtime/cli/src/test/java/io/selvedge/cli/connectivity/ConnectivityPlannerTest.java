@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
-import io.selvedge.cli.connectivity.ConnectivityFacts.Host;
+import io.selvedge.cli.connectivity.ConnectivityTestInputs.TestNode;
 import io.selvedge.kube.client.KubeApiClient;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -18,7 +18,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class ConnectivityPlannerTest {
-    private static final Set<TestKind> ALL = EnumSet.allOf(TestKind.class);
+    private static final Set<ConnectivityTestKind> ALL = EnumSet.allOf(ConnectivityTestKind.class);
 
     /** Builds the status and the objects of a cluster, as the command reads them. */
     static final class Fixture {
@@ -27,7 +27,7 @@ class ConnectivityPlannerTest {
         private final List<ObjectNode> nodes = new ArrayList<>();
 
         Fixture(String name) {
-            fabric = ProbeObjects.named("selvedge.io/v1alpha1", "Fabric", name);
+            fabric = ProbeKubernetesObjects.named("selvedge.io/v1alpha1", "Fabric", name);
             node("cloud1", "", "cloud", "connector");
         }
 
@@ -35,7 +35,7 @@ class ConnectivityPlannerTest {
             var node = status.withArray("nodes").addObject().put("name", name).put("site", site);
             node.putObject("health").put("state", "healthy");
             List.of(roles).forEach(node.putArray("roles")::add);
-            var object = ProbeObjects.named("v1", "Node", name);
+            var object = ProbeKubernetesObjects.named("v1", "Node", name);
             object.withArray("/status/conditions")
                     .addObject()
                     .put("type", "Ready")
@@ -72,8 +72,8 @@ class ConnectivityPlannerTest {
             return this;
         }
 
-        ConnectivityFacts facts(boolean remote) {
-            return ConnectivityFacts.of(status, fabric, nodes, Map.of(), null, remote);
+        ConnectivityTestInputs facts(boolean remote) {
+            return ConnectivityTestInputs.of(status, fabric, nodes, Map.of(), null, remote);
         }
 
         ConnectivityPlan plan(String... named) {
@@ -175,7 +175,7 @@ class ConnectivityPlannerTest {
         var plan = everyKind().edge("e5", "").edge("e6", "").plan("cloud1", "e1", "e5", "e6");
 
         assertThat(plan.hosts())
-                .extracting(Host::name)
+                .extracting(TestNode::name)
                 .containsExactlyInAnyOrder("cloud1", "e1", "e5", "e6");
         assertThat(describe(plan)).contains("connector-edge e5 cloud1", "connector-edge cloud1 e6");
         assertThatThrownBy(() -> everyKind().plan("typo")).hasMessageContaining("no node typo");
@@ -197,7 +197,8 @@ class ConnectivityPlannerTest {
         cluster.fabric.withObject("spec").put("cloudCNI", "flannel");
         assertThat(cluster.plan().paths())
                 .filteredOn(path -> !path.kind().isForbidden())
-                .allMatch(path -> path.tests().contains(TestKind.POLICY) == path.to().isEdge());
+                .allMatch(path ->
+                        path.tests().contains(ConnectivityTestKind.POLICY) == path.to().isEdge());
         assertThat(cluster.plan().known()).anyMatch(result -> result.message().contains("Flannel"));
 
         cluster.fabric
@@ -207,7 +208,8 @@ class ConnectivityPlannerTest {
                 .put("enabled", false);
         assertThat(cluster.plan().paths())
                 .filteredOn(path -> !path.kind().isForbidden())
-                .allMatch(path -> path.tests().contains(TestKind.POLICY) != path.to().isEdge());
+                .allMatch(path ->
+                        path.tests().contains(ConnectivityTestKind.POLICY) != path.to().isEdge());
     }
 
     @Test
@@ -274,13 +276,13 @@ class ConnectivityPlannerTest {
                 ConnectivityPlanner.plan(
                         everyKind().facts(false),
                         null,
-                        TestKind.parse(List.of("isolation")),
+                        ConnectivityTestKind.parse(List.of("isolation")),
                         Set.of());
 
         assertThat(plan.preview())
                 .isNotEmpty()
-                .allMatch(result -> result.test() == TestKind.ISOLATION);
-        assertThatThrownBy(() -> TestKind.parse(List.of("pods")))
+                .allMatch(result -> result.test() == ConnectivityTestKind.ISOLATION);
+        assertThatThrownBy(() -> ConnectivityTestKind.parse(List.of("pods")))
                 .hasMessageContaining("unknown test 'pods'");
     }
 

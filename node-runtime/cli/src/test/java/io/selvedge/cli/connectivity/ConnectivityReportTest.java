@@ -19,10 +19,16 @@ import org.xml.sax.InputSource;
 class ConnectivityReportTest {
     private static final CheckResult PASSED =
             new CheckResult(
-                    TestKind.POD, PathKind.LAN, "e1", "e2", "TCP (IPv4)", Outcome.PASSED, "");
+                    ConnectivityTestKind.POD,
+                    PathKind.LAN,
+                    "e1",
+                    "e2",
+                    "TCP (IPv4)",
+                    Outcome.PASSED,
+                    "");
     private static final CheckResult FAILED =
             new CheckResult(
-                    TestKind.MTU,
+                    ConnectivityTestKind.MTU,
                     PathKind.LAN,
                     "e1",
                     "e2",
@@ -31,7 +37,13 @@ class ConnectivityReportTest {
                     "<a & \"b\">\033[2J");
     private static final CheckResult SKIPPED =
             new CheckResult(
-                    TestKind.POD, PathKind.RELAYED, "", "", "", Outcome.SKIPPED, "no relay");
+                    ConnectivityTestKind.POD,
+                    PathKind.RELAYED,
+                    "",
+                    "",
+                    "",
+                    Outcome.SKIPPED,
+                    "no relay");
 
     private static ConnectivityReport report(CheckResult... results) {
         return new ConnectivityReport(

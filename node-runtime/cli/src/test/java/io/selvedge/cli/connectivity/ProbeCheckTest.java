@@ -5,7 +5,7 @@ package io.selvedge.cli.connectivity;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.cli.connectivity.CheckResult.Outcome;
-import io.selvedge.cli.connectivity.ConnectivityFacts.Host;
+import io.selvedge.cli.connectivity.ConnectivityTestInputs.TestNode;
 import io.selvedge.cli.connectivity.ProbeCheck.Expectation;
 import io.selvedge.cli.connectivity.ProbeCheck.Probe;
 import io.selvedge.kube.client.KubeApiClient;
@@ -21,9 +21,9 @@ class ProbeCheckTest {
                     .flatMap(path -> ProbeCheck.of(path, ProbeCheckTest::server).stream())
                     .toList();
 
-    private static ProbeCheck.Server server(Host host) {
+    private static ProbeCheck.EchoServer server(TestNode host) {
         var name = host.name();
-        return new ProbeCheck.Server(
+        return new ProbeCheck.EchoServer(
                 "test",
                 name,
                 Map.of("IPv4", "pod4." + name, "IPv6", "pod6." + name),
@@ -31,10 +31,10 @@ class ProbeCheckTest {
     }
 
     private CheckResult evaluate(ProbeCheck check, Predicate<Probe> responds) {
-        var answers = new HashMap<Probe, ProbeCheck.Answer>();
+        var answers = new HashMap<Probe, ProbeCheck.ProbeResult>();
         for (var probe : check.probes()) {
             boolean ok = responds.test(probe) == (probe.expectation() == Expectation.OPEN);
-            answers.put(probe, new ProbeCheck.Answer(ok, ""));
+            answers.put(probe, new ProbeCheck.ProbeResult(ok, ""));
         }
         return check.evaluate(answers);
     }
@@ -81,7 +81,8 @@ class ProbeCheckTest {
     void isolationAndPolicyChecksFailIfNothingIsFiltered() {
         assertThat(checks)
                 .filteredOn(check ->
-                        check.test() == TestKind.ISOLATION || check.test() == TestKind.POLICY)
+                        check.test() == ConnectivityTestKind.ISOLATION
+                                || check.test() == ConnectivityTestKind.POLICY)
                 .isNotEmpty()
                 .allMatch(check -> evaluate(check, _ -> true).outcome() == Outcome.FAILED);
     }
@@ -96,8 +97,8 @@ class ProbeCheckTest {
                 .withObject("/state/terminated")
                 .put("reason", "OOMKilled")
                 .put("message", "10 ok\n");
-        assertThat(ProbeObjects.answer(pod, 10).ok()).isTrue();
-        assertThat(ProbeObjects.answer(pod, 1).ok()).isFalse();
-        assertThat(ProbeObjects.answer(pod, 1).detail()).contains("OOMKilled");
+        assertThat(ProbeKubernetesObjects.answer(pod, 10).ok()).isTrue();
+        assertThat(ProbeKubernetesObjects.answer(pod, 1).ok()).isFalse();
+        assertThat(ProbeKubernetesObjects.answer(pod, 1).detail()).contains("OOMKilled");
     }
 }

@@ -63,21 +63,21 @@ final class InstallFixture {
         return add("DaemonSet", name, "spec: { template: { spec: %s } }".formatted(podSpec));
     }
 
-    ClusterFacts facts() {
-        return new ClusterFacts(
+    KubernetesClusterFacts facts() {
+        return new KubernetesClusterFacts(
                 version, "https://10.0.0.1:6443", "arn:aws:eks:cluster/Shop_1", objects);
     }
 
     /** Plans an installation with values that the user has set, given as YAML. */
     InstallPlan plan(String given) {
-        return plan(given, new ValueDetector.Choices(null, null, false, false));
+        return plan(given, new HelmValueDetector.InstallOptions(null, null, false, false));
     }
 
-    InstallPlan plan(String given, ValueDetector.Choices choices) {
+    InstallPlan plan(String given, HelmValueDetector.InstallOptions choices) {
         var values = new ChartValues();
         values.set("image.registry", "registry.example", "--registry");
         values.override(ChartValues.parse(given), "--values");
-        return new ValueDetector(facts(), values, choices)
+        return new HelmValueDetector(facts(), values, choices)
                 .plan(each -> PackagedChart.document("frameworks/" + each + ".yaml"));
     }
 

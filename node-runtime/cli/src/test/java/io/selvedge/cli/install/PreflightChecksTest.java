@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the preflight checks and their fixes. */
 class PreflightChecksTest {
-    private static final PreflightChecks.Probes PASSING =
-            new PreflightChecks.Probes(
+    private static final PreflightChecks.ProbeResults PASSING =
+            new PreflightChecks.ProbeResults(
                     "v4.2.0", List.of(), Map.of("edge1", List.of("169.254.25.10")));
 
     @Test
@@ -93,7 +93,7 @@ class PreflightChecksTest {
                                 "harmless",
                                 "spec: { nodeName: cloud2, containers: [{ ports: [{ hostPort: 3478, protocol: UDP }] }] }")
                         .add("Deployment", "fabedge-operator", "spec: {}");
-        var probes = new PreflightChecks.Probes("v3.9.0", List.of("patch nodes"), Map.of());
+        var probes = new PreflightChecks.ProbeResults("v3.9.0", List.of("patch nodes"), Map.of());
         assertThat(
                         findings(
                                 cluster,
@@ -118,7 +118,9 @@ class PreflightChecksTest {
     void distinguishesAWrongClusterDnsFromAnUnreachableKubelet() {
         var cluster =
                 InstallFixture.typical().node("edge2", "{ node-role.kubernetes.io/edge: '' }", "");
-        var probes = new PreflightChecks.Probes(null, null, Map.of("edge1", List.of("10.96.0.10")));
+        var probes =
+                new PreflightChecks.ProbeResults(
+                        null, null, Map.of("edge1", List.of("10.96.0.10")));
         assertThat(findings(cluster, "", probes, PreflightFinding.Outcome.WARNING))
                 .contains("the pods on edge1 do not use");
         assertThat(findings(cluster, "", probes, PreflightFinding.Outcome.UNCHECKED))
@@ -165,7 +167,7 @@ class PreflightChecksTest {
     private static String findings(
             InstallFixture cluster,
             String values,
-            PreflightChecks.Probes probes,
+            PreflightChecks.ProbeResults probes,
             PreflightFinding.Outcome outcome) {
         return new PreflightChecks(cluster.facts(), cluster.plan(values))
                 .run(probes, /* willPatch= */ false).stream()

@@ -39,10 +39,10 @@ class ReleaseGuardsTest {
         var pinned = List.of("agent.image.digest", "connector.image.digest");
         var values = new ChartValues();
         values.set("agent.image.digest", "sha256:1", "--values");
-        assertThatThrownBy(() -> ReleaseSession.requireDigests(pinned, values))
+        assertThatThrownBy(() -> HelmReleaseSteps.requireDigests(pinned, values))
                 .hasMessageContaining("the new connector.image.digest,");
         values.set("connector.image.digest", "sha256:2", "--values");
-        ReleaseSession.requireDigests(pinned, values);
+        HelmReleaseSteps.requireDigests(pinned, values);
     }
 
     @Test

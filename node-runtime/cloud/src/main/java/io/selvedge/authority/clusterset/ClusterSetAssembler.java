@@ -4,11 +4,11 @@ package io.selvedge.authority.clusterset;
 
 import io.selvedge.actors.publication.RecordOwnership;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterMembership;
-import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.Intent;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.RecordPublicKey;
@@ -70,7 +70,7 @@ public final class ClusterSetAssembler {
      * Completes the desired state.
      *
      * @param view the view of the cloud node that runs the authority
-     * @param trust the result of {@link ClusterProfiles#trustRecords}
+     * @param trust the result of {@link LocalClusterProfileBuilder#trustRecords}
      * @param notifyingHost whether a cluster that has left still needs its tunnels, so that its
      *     last profile reaches the host
      */
@@ -100,11 +100,11 @@ public final class ClusterSetAssembler {
             planned = withSharedCommunities(intent, view);
         } else if (host != null && (notifyingHost || !admitsOthers)) {
             publishMembership(state, host.name(), host.root(), notifyingHost);
-            publish(ClusterProfiles.build(view, trust, declared, Set.of(), true));
+            publish(LocalClusterProfileBuilder.build(view, trust, declared, Set.of(), true));
         } else if (admitsOthers) {
             planHost(state, settings);
         } else if (view.clusterSet().isHost()) {
-            publishMembership(state, self, ClusterProfiles.root(view), false);
+            publishMembership(state, self, LocalClusterProfileBuilder.root(view), false);
         }
         return new Result(
                 new Intent(
@@ -118,9 +118,9 @@ public final class ClusterSetAssembler {
     }
 
     private void planHost(ClusterSetState state, Payload.FabricSettings settings) {
-        var own = ClusterRanges.of(settings, declared);
+        var own = MemberClusterRanges.of(settings, declared);
         var limits = RemoteCidrLimits.of(settings, declared);
-        var root = ClusterProfiles.root(view);
+        var root = LocalClusterProfileBuilder.root(view);
         var byCluster = new TreeMap<String, SortedMap<String, SortedSet<String>>>();
         declared.communities()
                 .forEach((community, members) -> {
@@ -162,7 +162,7 @@ public final class ClusterSetAssembler {
         checker.reportConflicts();
     }
 
-    private void planMember(JoinedHost host, Payload.FabricSettings settings) {
+    private void planMember(JoinedHostCluster host, Payload.FabricSettings settings) {
         var own = view.clusterSet().own();
         var communities =
                 own == null
@@ -188,7 +188,7 @@ public final class ClusterSetAssembler {
                 .forEach((community, members) -> {
                     var nodes = new TreeSet<String>();
                     for (var member : members) {
-                        if (member.equals(ClusterAdmission.CLOUD_MEMBER)) {
+                        if (member.equals(ClusterSetAdmission.CLOUD_MEMBER)) {
                             intent.fabric().connectors().keySet().stream()
                                     .filter(node -> intent.nodes().containsKey(node))
                                     .forEach(node -> nodes.add(own.name() + "." + node));
@@ -225,7 +225,7 @@ public final class ClusterSetAssembler {
                             "stop the pods that send to them, and run 'selvedge cluster release'"));
         }
         publish(
-                new ClusterMembership(
+                new ClusterSetMembership(
                         host,
                         root,
                         active,
@@ -237,15 +237,16 @@ public final class ClusterSetAssembler {
 
     /** Publishes the admission of a member, or of this cluster if {@code joined} is null. */
     private void publishAdmission(
-            ClusterRanges ranges,
+            MemberClusterRanges ranges,
             RecordPublicKey root,
             int controlIndex,
             SortedSet<String> namespaces,
             SortedMap<String, SortedSet<String>> communities,
-            @Nullable JoinedMember joined,
+            @Nullable JoinedMemberCluster joined,
             SortedSet<Cidr> givenUp) {
         var retained =
-                new TreeSet<>(givenUp.stream().limit(ClusterAdmission.MAX_BLOCKED_CIDRS).toList());
+                new TreeSet<>(
+                        givenUp.stream().limit(ClusterSetAdmission.MAX_BLOCKED_CIDRS).toList());
         if (retained.size() < givenUp.size()) {
             problems.add(
                     ClusterSetProblem.ofFabric(
@@ -265,12 +266,12 @@ public final class ClusterSetAssembler {
                     fitting.forEach(entry ->
                             listed.computeIfAbsent(entry.getKey(), _ -> new TreeSet<>())
                                     .add(entry.getValue()));
-                    return new ClusterAdmission(
+                    return new ClusterSetAdmission(
                             ranges.name(),
                             root,
                             ranges.podCidrs(),
                             ranges.reservedCidrs(),
-                            JoinedMember.controlCidr(controlIndex),
+                            JoinedMemberCluster.controlCidr(controlIndex),
                             namespaces,
                             listed,
                             joined != null && joined.removed(),
@@ -288,14 +289,15 @@ public final class ClusterSetAssembler {
                 "the profile of this cluster",
                 members,
                 fitting ->
-                        ClusterProfiles.build(view, trust, declared, Set.copyOf(fitting), false));
+                        LocalClusterProfileBuilder.build(
+                                view, trust, declared, Set.copyOf(fitting), false));
         members.forEach(member -> checker.checkPrefixes(self, member));
-        if (intent.fabric().connectors().size() > ClusterProfile.MAX_CONNECTORS) {
+        if (intent.fabric().connectors().size() > MemberClusterProfile.MAX_CONNECTORS) {
             problems.add(
                     ClusterSetProblem.ofFabric(
                             "only %d of the %d connectors have tunnels to other clusters"
                                     .formatted(
-                                            ClusterProfile.MAX_CONNECTORS,
+                                            MemberClusterProfile.MAX_CONNECTORS,
                                             intent.fabric().connectors().size()),
                             "remove connectors from spec.connectors"));
         }

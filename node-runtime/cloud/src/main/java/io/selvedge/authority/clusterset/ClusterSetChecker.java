@@ -4,10 +4,10 @@ package io.selvedge.authority.clusterset;
 
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterProfile;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
+import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.model.Scope;
@@ -66,7 +66,7 @@ final class ClusterSetChecker {
                     ClusterSetProblem.ofMember(
                             community,
                             member,
-                            name.equals(ClusterAdmission.CLOUD_MEMBER)
+                            name.equals(ClusterSetAdmission.CLOUD_MEMBER)
                                     ? "cluster %s has no cloud pods within its admitted pod CIDRs"
                                             .formatted(cluster)
                                     : "cluster %s has no edge of that name within its admitted pod CIDRs"
@@ -106,14 +106,14 @@ final class ClusterSetChecker {
 
     /** Reports a Community member for which its cluster's profile lists too many prefixes. */
     void checkPrefixes(String cluster, String member) {
-        int limit = ClusterProfile.maxPrefixes(member);
+        int limit = MemberClusterProfile.maxPrefixes(member);
         var problem =
                 ClusterSetProblem.ofFabric(
                         "Community member %s.%s has more than %d pod prefixes, so only the first %d are connected to other clusters"
                                 .formatted(cluster, member, limit, limit),
                         "give the nodes of that cluster fewer, larger or adjacent pod CIDRs");
-        for (var record : view.stored(new Scope.OfCluster(cluster))) {
-            if (record.payload() instanceof ClusterProfile profile
+        for (var record : view.stored(new Scope.OfMemberCluster(cluster))) {
+            if (record.payload() instanceof MemberClusterProfile profile
                     && profile.members().getOrDefault(member, new TreeSet<>()).size() > limit
                     && !problems.contains(problem)) {
                 problems.add(problem);
@@ -124,8 +124,8 @@ final class ClusterSetChecker {
     /** Reports a joined cluster whose Cluster object is missing or is not in effect. */
     void checkCluster(
             ClusterSetState state,
-            JoinedMember member,
-            ClusterRanges own,
+            JoinedMemberCluster member,
+            MemberClusterRanges own,
             RemoteCidrLimits limits) {
         var name = member.name();
         var cluster = declared.clusters().get(name);
@@ -177,7 +177,7 @@ final class ClusterSetChecker {
         if (!isHost && !declared.translationPool().isEmpty()) {
             problems.add(
                     ClusterSetProblem.ofFabric(
-                            TranslationPool.FIELD
+                            AddressTranslationPool.FIELD
                                     + " has no effect, because only a host assigns prefixes",
                             "set it on the host instead"));
         }
@@ -189,7 +189,7 @@ final class ClusterSetChecker {
      * @param communities this cluster's members of each shared Community, as the host lists them
      */
     void checkMembership(
-            JoinedHost host,
+            JoinedHostCluster host,
             Payload.FabricSettings settings,
             SortedMap<String, SortedSet<String>> communities) {
         var own = view.clusterSet().own();
@@ -224,7 +224,7 @@ final class ClusterSetChecker {
         communities.forEach((community, members) ->
                 members.stream()
                         .filter(member ->
-                                !member.equals(ClusterAdmission.CLOUD_MEMBER)
+                                !member.equals(ClusterSetAdmission.CLOUD_MEMBER)
                                         && !ClusterSetAssembler.isEdge(intent, member))
                         .forEach(member ->
                                 problems.add(

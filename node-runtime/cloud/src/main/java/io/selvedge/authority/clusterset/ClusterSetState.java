@@ -4,8 +4,8 @@ package io.selvedge.authority.clusterset;
 
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
-import io.selvedge.model.ClusterMembership;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.SignedRecord;
@@ -25,15 +25,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param members the clusters that joined this cluster, by name, including removed clusters
  * @param host the host that this cluster joined last, or null if it never joined a cluster set
- * @param retainedCidrs see {@link ClusterMembership#retainedCidrs}
+ * @param retainedCidrs see {@link ClusterSetMembership#retainedCidrs}
  * @param released whether the administrator has released the CIDRs since this cluster left, so that
  *     they are not retained again while the nodes still have the membership
  * @param hostedCidrs all pod CIDRs that this cluster has had as a host with members. The members
  *     keep blocking those that it has given up.
  */
 public record ClusterSetState(
-        SortedMap<String, JoinedMember> members,
-        @Nullable JoinedHost host,
+        SortedMap<String, JoinedMemberCluster> members,
+        @Nullable JoinedHostCluster host,
         SortedSet<Cidr> retainedCidrs,
         boolean released,
         SortedSet<Cidr> hostedCidrs) {
@@ -52,18 +52,18 @@ public record ClusterSetState(
     }
 
     /** Returns the members that are not removed. */
-    public List<JoinedMember> activeMembers() {
+    public List<JoinedMemberCluster> activeMembers() {
         return members.values().stream().filter(member -> !member.removed()).toList();
     }
 
-    public ClusterSetState with(JoinedMember member) {
+    public ClusterSetState with(JoinedMemberCluster member) {
         var all = new TreeMap<>(members);
         all.put(member.name(), member);
         return new ClusterSetState(
                 all, host, retainedCidrs, released && member.removed(), hostedCidrs);
     }
 
-    public ClusterSetState with(JoinedHost joined) {
+    public ClusterSetState with(JoinedHostCluster joined) {
         return new ClusterSetState(
                 members, joined, retainedCidrs, released && joined.left(), hostedCidrs);
     }
@@ -103,9 +103,11 @@ public record ClusterSetState(
      *
      * @param own the ranges of this cluster, which is the host
      */
-    public List<String> overlaps(ClusterRanges joining, ClusterRanges own) {
+    public List<String> overlaps(MemberClusterRanges joining, MemberClusterRanges own) {
         return joining.overlaps(
-                Stream.concat(Stream.of(own), activeMembers().stream().map(JoinedMember::ranges))
+                Stream.concat(
+                                Stream.of(own),
+                                activeMembers().stream().map(JoinedMemberCluster::ranges))
                         .toList());
     }
 
@@ -117,25 +119,26 @@ public record ClusterSetState(
      * @throws IllegalArgumentException if all control CIDRs are in use
      */
     public ClusterSetState admit(
-            ClusterRanges joining, RecordPublicKey root, SignedRecord profile) {
+            MemberClusterRanges joining, RecordPublicKey root, SignedRecord profile) {
         var before = members.get(joining.name());
         var used =
                 members.values().stream()
-                        .map(JoinedMember::controlIndex)
+                        .map(JoinedMemberCluster::controlIndex)
                         .collect(Collectors.toSet());
         int index =
                 before != null
                         ? before.controlIndex()
-                        : IntStream.range(1, JoinedMember.CONTROL_CIDRS)
+                        : IntStream.range(1, JoinedMemberCluster.CONTROL_CIDRS)
                                 .filter(each -> !used.contains(each))
                                 .findFirst()
                                 .orElseThrow(() ->
                                         new IllegalArgumentException(
                                                 "a host can admit at most %d clusters, including removed clusters; reuse the name of a removed cluster"
                                                         .formatted(
-                                                                JoinedMember.CONTROL_CIDRS - 1)));
+                                                                JoinedMemberCluster.CONTROL_CIDRS
+                                                                        - 1)));
         return with(
-                new JoinedMember(
+                new JoinedMemberCluster(
                         joining,
                         root,
                         index,
@@ -145,12 +148,14 @@ public record ClusterSetState(
                         false,
                         before == null ? new TreeSet<>() : before.blockedCidrs(),
                         false,
-                        JoinVersion.of(generation(joining.name()) + 1)));
+                        MembershipVersion.of(generation(joining.name()) + 1)));
     }
 
     /** Returns the state after this cluster has joined a host. */
     public ClusterSetState join(String name, RecordPublicKey root, List<SignedRecord> records) {
-        return with(new JoinedHost(name, root, records, false, JoinVersion.of(generation() + 1)));
+        return with(
+                new JoinedHostCluster(
+                        name, root, records, false, MembershipVersion.of(generation() + 1)));
     }
 
     /**
@@ -193,9 +198,9 @@ public record ClusterSetState(
     public ClusterSetState recovered(String self, List<Payload> published, boolean restored) {
         var next = this;
         for (var payload : published) {
-            if (payload instanceof ClusterMembership membership) {
+            if (payload instanceof ClusterSetMembership membership) {
                 next = next.withMembership(self, membership, restored);
-            } else if (payload instanceof ClusterAdmission admission) {
+            } else if (payload instanceof ClusterSetAdmission admission) {
                 if (!admission.name().equals(self)) {
                     next = next.withAdmission(admission, restored);
                 } else if (restored || next.hostedCidrs.isEmpty()) {
@@ -207,10 +212,10 @@ public record ClusterSetState(
     }
 
     private ClusterSetState withMembership(
-            String self, ClusterMembership published, boolean restored) {
+            String self, ClusterSetMembership published, boolean restored) {
         boolean hosts = published.host().equals(self);
         boolean left = hosts || !published.active();
-        var version = JoinVersion.of(published.generation());
+        var version = MembershipVersion.of(published.generation());
         var retained = published.retainedCidrs();
         var base =
                 new ClusterSetState(
@@ -219,7 +224,7 @@ public record ClusterSetState(
             return hosts
                     ? base
                     : base.with(
-                            new JoinedHost(
+                            new JoinedHostCluster(
                                     published.host(),
                                     published.hostRoot(),
                                     List.of(),
@@ -233,7 +238,7 @@ public record ClusterSetState(
         if (order < 0 || (order == 0 && !restored)) {
             return host.version().endPending()
                     ? with(
-                            new JoinedHost(
+                            new JoinedHostCluster(
                                     host.name(),
                                     host.root(),
                                     host.records(),
@@ -243,7 +248,7 @@ public record ClusterSetState(
         }
         var root = hosts ? host.root() : published.hostRoot();
         return base.with(
-                new JoinedHost(
+                new JoinedHostCluster(
                         hosts ? host.name() : published.host(),
                         root,
                         root.equals(host.root()) ? host.records() : List.of(),
@@ -251,7 +256,7 @@ public record ClusterSetState(
                         version));
     }
 
-    private ClusterSetState withAdmission(ClusterAdmission published, boolean restored) {
+    private ClusterSetState withAdmission(ClusterSetAdmission published, boolean restored) {
         var before = members.get(published.name());
         if (before != null) {
             int generation = before.version().generation();
@@ -269,12 +274,12 @@ public record ClusterSetState(
         }
         var same = before != null && before.root().equals(published.root()) ? before : null;
         return with(
-                new JoinedMember(
-                        ClusterRanges.of(published),
+                new JoinedMemberCluster(
+                        MemberClusterRanges.of(published),
                         published.root(),
                         (int)
-                                ClusterAdmission.CONTROL_RANGE.blockIndex(
-                                        ClusterAdmission.CONTROL_LENGTH,
+                                ClusterSetAdmission.CONTROL_RANGE.blockIndex(
+                                        ClusterSetAdmission.CONTROL_LENGTH,
                                         published.controlCidr().base()),
                         published.exportNamespaces(),
                         same == null ? null : same.profile(),
@@ -282,7 +287,7 @@ public record ClusterSetState(
                         published.removed() || (before != null && before.version().endPending()),
                         published.retainedCidrs(),
                         published.left(),
-                        JoinVersion.of(published.generation())));
+                        MembershipVersion.of(published.generation())));
     }
 
     /**

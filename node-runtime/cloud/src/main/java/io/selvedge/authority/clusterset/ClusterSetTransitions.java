@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.clusterset;
 
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.RemoteCidrLimits;
@@ -55,7 +55,7 @@ public final class ClusterSetTransitions {
         if (settings == null) {
             return state;
         }
-        var own = ClusterRanges.of(settings.payload(), intent.clusterSet());
+        var own = MemberClusterRanges.of(settings.payload(), intent.clusterSet());
         var limits = RemoteCidrLimits.of(settings.payload(), intent.clusterSet());
         var next =
                 state.members().isEmpty() || state.isMember()
@@ -74,7 +74,7 @@ public final class ClusterSetTransitions {
                                 || conflicts(next, ranges, own, limits).isEmpty();
                 next =
                         next.with(
-                                new JoinedMember(
+                                new JoinedMemberCluster(
                                         accepted ? ranges : member.ranges(),
                                         member.root(),
                                         member.controlIndex(),
@@ -95,8 +95,8 @@ public final class ClusterSetTransitions {
     /** Returns the reasons why the host cannot admit a member with these ranges. */
     static List<String> conflicts(
             ClusterSetState state,
-            ClusterRanges ranges,
-            ClusterRanges own,
+            MemberClusterRanges ranges,
+            MemberClusterRanges own,
             RemoteCidrLimits limits) {
         var overlaps = state.overlaps(ranges, own);
         var violation = limits.violation(ranges.name(), ranges.podCidrs());
@@ -121,8 +121,8 @@ public final class ClusterSetTransitions {
      * Returns a member's ranges with the pod CIDRs of its Cluster, which may also list Service
      * CIDRs.
      */
-    static ClusterRanges declaredRanges(
-            JoinedMember member, ClusterSetIntent.DeclaredCluster cluster) {
+    static MemberClusterRanges declaredRanges(
+            JoinedMemberCluster member, ClusterSetIntent.DeclaredMemberCluster cluster) {
         var pods = new TreeSet<>(cluster.cidrs());
         pods.removeAll(member.ranges().unrouted(cluster.cidrs()));
         return pods.isEmpty() ? member.ranges() : member.ranges().withRealPodCidrs(pods);
@@ -132,19 +132,19 @@ public final class ClusterSetTransitions {
      * Returns whether a member has left since it joined. Just after a cluster has joined again, the
      * view may still have the admission and the last profile of its previous membership.
      */
-    private static boolean hasLeft(JoinedMember member, View view) {
+    private static boolean hasLeft(JoinedMemberCluster member, View view) {
         if (!ClusterSetView.LEFT.equals(view.clusterSet().problems().get(member.name()))) {
             return false;
         }
         var joined = member.profile();
-        var subject = ClusterAdmission.subject(view.clusterSet().self(), member.name());
+        var subject = ClusterSetAdmission.subject(view.clusterSet().self(), member.name());
         return view.stored(new Scope.ClusterSet()).stream()
                         .anyMatch(record ->
                                 record.header().subject().equals(subject)
-                                        && record.payload() instanceof ClusterAdmission admission
+                                        && record.payload() instanceof ClusterSetAdmission admission
                                         && !admission.removed()
                                         && admission.generation() == member.version().generation()
                                         && admission.root().equals(member.root()))
-                && (joined == null || StoredClusterSetRecords.isReflected(joined, view));
+                && (joined == null || StoredClusterSetRecordCheck.isReflected(joined, view));
     }
 }

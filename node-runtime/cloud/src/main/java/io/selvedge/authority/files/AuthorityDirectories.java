@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *     or null
  */
 public record AuthorityDirectories(
-        Path intent, Path registrations, Path state, @Nullable ClusterSource cluster) {
+        Path intent, Path registrations, Path state, @Nullable KubernetesSource cluster) {
     /**
      * A Kubernetes cluster that supplies the desired state.
      *
@@ -27,7 +27,7 @@ public record AuthorityDirectories(
      * @param removalLimit the fraction of Nodes, from 0 to 1, that may be deleted at once without
      *     confirmation by an operator
      */
-    public record ClusterSource(
+    public record KubernetesSource(
             KubeApiConnectionConfig access, Set<IntentKind> kinds, double removalLimit) {}
 
     public AuthorityDirectories(Path intent, Path registrations, Path state) {

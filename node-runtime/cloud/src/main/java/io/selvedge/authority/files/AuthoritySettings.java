@@ -8,7 +8,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import io.selvedge.actors.audit.AuditRetention;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.files.AuthorityDirectories.ClusterSource;
+import io.selvedge.authority.files.AuthorityDirectories.KubernetesSource;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.node.settings.NodeSettings;
@@ -70,7 +70,7 @@ public record AuthoritySettings(
                 cluster);
     }
 
-    private static ClusterSource cluster(Config config) {
+    private static KubernetesSource cluster(Config config) {
         var access = required(config, "intent.kubernetes");
         double limit = config.getDouble("authority.removal-limit");
         if (!(limit >= 0 && limit <= 1)) {
@@ -86,7 +86,7 @@ public record AuthoritySettings(
         if (!config.getBoolean("authority.mcs")) {
             kinds.remove(IntentKind.SERVICE_EXPORT);
         }
-        return new ClusterSource(
+        return new KubernetesSource(
                 new KubeApiConnectionConfig(access.equals(IN_CLUSTER) ? null : Path.of(access)),
                 kinds,
                 limit);

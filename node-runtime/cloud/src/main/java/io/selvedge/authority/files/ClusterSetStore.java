@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.files;
 
-import io.selvedge.authority.clusterset.ClusterRanges;
 import io.selvedge.authority.clusterset.ClusterSetState;
-import io.selvedge.authority.clusterset.JoinVersion;
-import io.selvedge.authority.clusterset.JoinedHost;
-import io.selvedge.authority.clusterset.JoinedMember;
+import io.selvedge.authority.clusterset.JoinedHostCluster;
+import io.selvedge.authority.clusterset.JoinedMemberCluster;
+import io.selvedge.authority.clusterset.MemberClusterRanges;
+import io.selvedge.authority.clusterset.MembershipVersion;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.directory.DirectoryWatcher;
@@ -16,7 +16,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.channels.FileChannel;
@@ -72,7 +72,7 @@ public record ClusterSetStore(Path directory) {
 
     /** Reads the store. A directory that does not exist is an empty store. */
     public Snapshot read() throws IOException {
-        var members = new TreeMap<String, JoinedMember>();
+        var members = new TreeMap<String, JoinedMemberCluster>();
         var joined = ClusterSetState.EMPTY;
         var hosted = new TreeSet<Cidr>();
         var problems = new ArrayList<Problem>();
@@ -88,7 +88,7 @@ public record ClusterSetStore(Path directory) {
                 } else {
                     joined = hostState(properties);
                 }
-            } catch (MalformedRecord | IllegalArgumentException invalid) {
+            } catch (MalformedRecordException | IllegalArgumentException invalid) {
                 problems.add(
                         Problem.error(
                                 "%s is invalid: %s"
@@ -191,7 +191,7 @@ public record ClusterSetStore(Path directory) {
         AtomicFile.write(directory.resolve(file), text);
     }
 
-    private static String text(JoinedMember member) {
+    private static String text(JoinedMemberCluster member) {
         var profile = member.profile();
         var translation = member.ranges().translation();
         return """
@@ -244,7 +244,7 @@ public record ClusterSetStore(Path directory) {
         return exposedByLocal;
     }
 
-    private static String text(JoinedHost host) {
+    private static String text(JoinedHostCluster host) {
         return "name=%s\nroot=%s\nleft=%b\nrecords=%s\n%s"
                 .formatted(
                         host.name(),
@@ -254,13 +254,13 @@ public record ClusterSetStore(Path directory) {
                         text(host.version()));
     }
 
-    private static String text(JoinVersion version) {
+    private static String text(MembershipVersion version) {
         return "generation=%d\nend-pending=%b\n"
                 .formatted(version.generation(), version.endPending());
     }
 
-    private static JoinVersion version(Properties file) {
-        return new JoinVersion(
+    private static MembershipVersion version(Properties file) {
+        return new MembershipVersion(
                 Integer.parseInt(value(file, "generation")), flag(file, "end-pending"));
     }
 
@@ -270,7 +270,7 @@ public record ClusterSetStore(Path directory) {
     }
 
     /** Returns the part of the state that the host's file contains. */
-    private static ClusterSetState hostState(Properties file) throws MalformedRecord {
+    private static ClusterSetState hostState(Properties file) throws MalformedRecordException {
         return new ClusterSetState(
                 new TreeMap<>(),
                 host(file),
@@ -279,10 +279,11 @@ public record ClusterSetStore(Path directory) {
                 new TreeSet<>());
     }
 
-    private static JoinedMember member(String name, Properties file) throws MalformedRecord {
+    private static JoinedMemberCluster member(String name, Properties file)
+            throws MalformedRecordException {
         var profile = records(file, "profile");
-        return new JoinedMember(
-                new ClusterRanges(
+        return new JoinedMemberCluster(
+                new MemberClusterRanges(
                         name,
                         cidrs(file, "pod-cidrs"),
                         cidrs(file, "reserved-cidrs"),
@@ -299,8 +300,8 @@ public record ClusterSetStore(Path directory) {
                 version(file));
     }
 
-    private static JoinedHost host(Properties file) throws MalformedRecord {
-        return new JoinedHost(
+    private static JoinedHostCluster host(Properties file) throws MalformedRecordException {
+        return new JoinedHostCluster(
                 value(file, "name"),
                 RecordPublicKey.ofHex(value(file, "root")),
                 records(file, "records"),
@@ -308,7 +309,8 @@ public record ClusterSetStore(Path directory) {
                 version(file));
     }
 
-    private static List<SignedRecord> records(Properties file, String key) throws MalformedRecord {
+    private static List<SignedRecord> records(Properties file, String key)
+            throws MalformedRecordException {
         var records = new ArrayList<SignedRecord>();
         for (var hex : list(file, key)) {
             records.add(SignedRecord.parse(Bytes.ofHex(hex)));

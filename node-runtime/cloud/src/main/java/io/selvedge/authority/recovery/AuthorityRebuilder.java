@@ -188,7 +188,7 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
      *
      * @param trustBundle the root-signed trust bundle that lists both the lost key and the new key
      */
-    public record Successor(RecordKeyPair keys, SignedRecord trustBundle) {
+    public record ReplacementKey(RecordKeyPair keys, SignedRecord trustBundle) {
         public RecordPublicKey key() {
             return keys.recordKey();
         }
@@ -198,13 +198,13 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
      * Generates a new authority key, and signs a trust bundle that lists it in addition to the
      * existing authorities. Writes nothing to disk.
      */
-    public Successor createSuccessor(RecordSigner root) throws IOException {
+    public ReplacementKey createSuccessor(RecordSigner root) throws IOException {
         requireRoot(root);
         var keys = RecordKeyPair.generate(new SecureRandom());
         var authorities = new ArrayList<>(listedAuthorities());
         authorities.add(new Authority(keys.recordKey(), new AuthorityConstraints.Unconstrained()));
         long number = trust().version().sequence() + 1;
-        return new Successor(
+        return new ReplacementKey(
                 keys, new OfflineRootKey(root, location.cluster()).trust(number, authorities));
     }
 
@@ -212,7 +212,7 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
      * Saves the new key, and adds the new trust bundle to this node's enrollment records, from
      * where the node distributes it. Returns a rebuilder that includes the new bundle.
      */
-    public AuthorityRebuilder install(Successor successor) throws IOException {
+    public AuthorityRebuilder install(ReplacementKey successor) throws IOException {
         var records = new ArrayList<>(RecordBundleFile.read(location.recordsFile()));
         records.removeIf(record -> record.header().type().equals(RecordType.TRUST_BUNDLE));
         records.add(successor.trustBundle());

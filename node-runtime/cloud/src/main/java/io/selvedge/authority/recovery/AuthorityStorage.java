@@ -7,12 +7,12 @@ import io.selvedge.actors.backup.BackupHeader;
 import io.selvedge.actors.backup.BackupReader;
 import io.selvedge.actors.backup.BackupRowSource;
 import io.selvedge.actors.backup.EncryptedKey;
+import io.selvedge.actors.persistence.CloudNodeCountCheck;
 import io.selvedge.actors.persistence.JournalBackups;
 import io.selvedge.actors.persistence.JournalException;
-import io.selvedge.actors.persistence.JournalModeCheck;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.serialization.EventRowCodec;
-import io.selvedge.actors.serialization.NewEpochAppender;
+import io.selvedge.actors.serialization.RestoreEpochAppender;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordKeyFile;
 import io.selvedge.model.RecordPublicKey;
@@ -154,7 +154,8 @@ public record AuthorityStorage(
         try {
             long rows =
                     importRows(
-                            new NewEpochAppender(backup, new EventRowCodec(system), Instant.now()));
+                            new RestoreEpochAppender(
+                                    backup, new EventRowCodec(system), Instant.now()));
             if (directories != null) {
                 directories.clusterSet().restore(backup.header().clusterSet());
             }
@@ -166,7 +167,7 @@ public record AuthorityStorage(
 
     /** Writes the rows to the journal, which must be empty, and returns their number. */
     public long importRows(BackupRowSource rows) throws IOException {
-        var modeCheck = new JournalModeCheck(cluster, node, new TreeSet<>(List.of(node)));
+        var modeCheck = new CloudNodeCountCheck(cluster, node, new TreeSet<>(List.of(node)));
         try {
             return JournalBackups.restore(journal, modeCheck, rows);
         } catch (JournalException failure) {

@@ -2,15 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.kubernetes;
 
-import io.selvedge.intent.AccessRestriction;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.DeclaredObjects.Rejection;
 import io.selvedge.intent.IndexedDeclarations;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.RejectedChangeRestriction;
 import io.selvedge.intent.SourceLocation;
-import io.selvedge.intent.kubernetes.ObjectCache.Anomaly;
+import io.selvedge.intent.kubernetes.ObjectCache.SuspiciousChange;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.model.PersistentSortedMap;
 import java.time.Instant;
@@ -155,7 +155,7 @@ public final class IntentCache {
             of(kind).confirm();
         }
         switch (update) {
-            case WatchUpdate.Denied _ -> {
+            case WatchUpdate.ListDenied _ -> {
                 listed.add(kind);
                 denied.add(kind);
             }
@@ -165,7 +165,9 @@ public final class IntentCache {
                 objects.forEach(this::readConfirmation);
             }
             case WatchUpdate.Changed(var object) -> readConfirmation(object);
-            case WatchUpdate.Deleted _, WatchUpdate.DeletedEarlier _, WatchUpdate.Bookmark _ -> {}
+            case WatchUpdate.Deleted _,
+                    WatchUpdate.DeletedWhileUnwatched _,
+                    WatchUpdate.Bookmark _ -> {}
         }
         applyConfirmation();
     }
@@ -223,7 +225,7 @@ public final class IntentCache {
         }
         var rejections = new ArrayList<Rejection>();
         for (var kind : kinds.keySet()) {
-            var anomalies = EnumSet.noneOf(Anomaly.class);
+            var anomalies = EnumSet.noneOf(SuspiciousChange.class);
             for (var object : index(kind).values()) {
                 if (object.anomaly() != null) {
                     anomalies.add(object.anomaly());
@@ -288,7 +290,7 @@ public final class IntentCache {
      * Rejects all objects of a kind that have the given anomaly. They share one error, because the
      * cause and the fix are the same.
      */
-    private List<Rejection> rejectionsFor(IntentKind kind, Anomaly anomaly) {
+    private List<Rejection> rejectionsFor(IntentKind kind, SuspiciousChange anomaly) {
         var objects = of(kind).objects();
         var names =
                 objects.entrySet().stream()
@@ -328,7 +330,7 @@ public final class IntentCache {
                                     + " after a restore from backup, and are ignored: "
                                     + list;
                 };
-        var remedy = anomaly == Anomaly.REAPPEARED ? "delete them" : "recreate them";
+        var remedy = anomaly == SuspiciousChange.REAPPEARED ? "delete them" : "recreate them";
         var error =
                 new SourceLocation(kind.plural(), 0, 0, "")
                         .error(
@@ -337,7 +339,9 @@ public final class IntentCache {
                                         .formatted(remedy, CONFIRM_ANNOTATION, confirmationCode()))
                         .as(ManifestError.Category.UNCONFIRMED);
         var restriction =
-                anomaly == Anomaly.MASS_DELETION ? new AccessRestriction.NodeDeleted() : null;
+                anomaly == SuspiciousChange.MASS_DELETION
+                        ? new RejectedChangeRestriction.NodeDeleted()
+                        : null;
         return names.stream()
                 .map(name -> DeclaredObject.key(kind.kindName(), name))
                 .map(key -> new Rejection(key, error, restriction))

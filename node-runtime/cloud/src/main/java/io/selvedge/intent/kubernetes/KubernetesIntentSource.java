@@ -7,7 +7,7 @@ import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.IntentSource;
-import io.selvedge.intent.kubernetes.ApiSession.SessionEvent;
+import io.selvedge.intent.kubernetes.ApiServerWatchSession.SessionEvent;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.model.Backoff;
 import io.selvedge.node.status.MonotonicClock;
@@ -60,7 +60,7 @@ public final class KubernetesIntentSource implements IntentSource {
     private final KubeApiConnectionConfig access;
     private final Set<IntentKind> kinds;
     private final ObjectListener objects;
-    private final ClusterVersionFile versionFile;
+    private final AcceptedResourceVersionFile versionFile;
     private final Function<List<IntentKind>, List<DeclaredObject>> stored;
     private final IntentCache cache;
 
@@ -91,7 +91,7 @@ public final class KubernetesIntentSource implements IntentSource {
             KubeApiConnectionConfig access,
             Set<IntentKind> kinds,
             Function<List<IntentKind>, List<DeclaredObject>> stored,
-            ClusterVersionFile versionFile,
+            AcceptedResourceVersionFile versionFile,
             double maxRemovalFraction,
             ObjectListener objects) {
         this.access = access;
@@ -163,7 +163,7 @@ public final class KubernetesIntentSource implements IntentSource {
     private void run(
             Consumer<DeclaredObjects> listener, Duration heartbeat, Duration watchTimeout) {
         do {
-            try (var session = new ApiSession(access, objects)) {
+            try (var session = new ApiServerWatchSession(access, objects)) {
                 follow(session, listener, heartbeat, watchTimeout);
             } catch (InterruptedException interrupted) {
                 return;
@@ -184,7 +184,7 @@ public final class KubernetesIntentSource implements IntentSource {
      * policies are enabled or disabled.
      */
     private void follow(
-            ApiSession session,
+            ApiServerWatchSession session,
             Consumer<DeclaredObjects> listener,
             Duration heartbeat,
             Duration watchTimeout)

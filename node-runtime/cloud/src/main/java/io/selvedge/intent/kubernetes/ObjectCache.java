@@ -52,7 +52,7 @@ final class ObjectCache {
     private long replayVersion;
 
     /** The reason why a change to an object is not accepted until a user confirms it. */
-    enum Anomaly {
+    enum SuspiciousChange {
         /** More objects were deleted at once than the limit allows. */
         MASS_DELETION,
         /** The API server listed no objects of the kind, and may have lost its data. */
@@ -81,7 +81,9 @@ final class ObjectCache {
      * @param anomaly the reason why this state needs confirmation; null if it is accepted
      */
     record Entry(
-            long version, DeclaredObjects.@Nullable Snapshot declared, @Nullable Anomaly anomaly) {
+            long version,
+            DeclaredObjects.@Nullable Snapshot declared,
+            @Nullable SuspiciousChange anomaly) {
         private static Entry before(DeclaredObject declaration) {
             return new Entry(
                     0, new DeclaredObjects.Snapshot(List.of(declaration), List.of()), null);
@@ -181,14 +183,14 @@ final class ObjectCache {
                 }
                 advance(at);
             }
-            case WatchUpdate.DeletedEarlier(var name) -> {
+            case WatchUpdate.DeletedWhileUnwatched(var name) -> {
                 var entry = objects.get(name);
-                if (entry != null && entry.anomaly() == Anomaly.VANISHED) {
+                if (entry != null && entry.anomaly() == SuspiciousChange.VANISHED) {
                     set(name, null);
                 }
             }
             case WatchUpdate.Bookmark(var at) -> advance(at);
-            case WatchUpdate.Denied _ -> {}
+            case WatchUpdate.ListDenied _ -> {}
         }
     }
 
@@ -252,11 +254,11 @@ final class ObjectCache {
         deleted.stream().filter(this::hasReappeared).forEach(name -> set(name, null));
         deleted.removeIf(this::isMissing);
         if (rolledBack) {
-            anomaly(deleted, Anomaly.ROLLED_BACK);
+            anomaly(deleted, SuspiciousChange.ROLLED_BACK);
         } else if (all.objects().isEmpty() && !mayBeEmpty) {
-            anomaly(deleted, Anomaly.EMPTIED);
+            anomaly(deleted, SuspiciousChange.EMPTIED);
         } else if (!deleted.isEmpty() && requiresObservedDeletion) {
-            anomaly(deleted, Anomaly.VANISHED);
+            anomaly(deleted, SuspiciousChange.VANISHED);
             replayVersion = accepted;
         } else if (!deleted.isEmpty()) {
             remove(deleted, now);
@@ -288,7 +290,7 @@ final class ObjectCache {
      */
     private boolean hasReappeared(String name) {
         var entry = objects.get(name);
-        return entry != null && entry.anomaly() == Anomaly.REAPPEARED;
+        return entry != null && entry.anomaly() == SuspiciousChange.REAPPEARED;
     }
 
     private boolean isMissing(String name) {
@@ -313,18 +315,18 @@ final class ObjectCache {
      * Returns the anomaly of an object listed by a server that has lost changes, or null if the
      * object is unaffected.
      */
-    private @Nullable Anomaly anomalyOf(CachedObject object) {
+    private @Nullable SuspiciousChange anomalyOf(CachedObject object) {
         var before = objects.get(object.name());
         if (before == null) {
             var declared = object.declared();
             boolean hasEffect =
                     !declared.declarations().isEmpty() || !declared.rejections().isEmpty();
-            return hasEffect ? Anomaly.REAPPEARED : null;
+            return hasEffect ? SuspiciousChange.REAPPEARED : null;
         }
         boolean contentChanged =
                 before.version() == 0
                         && !contents(object.declared()).equals(contents(before.declared()));
-        return contentChanged || isOlder(object) ? Anomaly.ROLLED_BACK : null;
+        return contentChanged || isOlder(object) ? SuspiciousChange.ROLLED_BACK : null;
     }
 
     /** Returns the content of the declarations without their source locations. */
@@ -352,7 +354,7 @@ final class ObjectCache {
      * only if its content has changed. Otherwise a kubelet's routine update of its Node would clear
      * the anomaly.
      */
-    private void put(CachedObject object, @Nullable Anomaly anomaly) {
+    private void put(CachedObject object, @Nullable SuspiciousChange anomaly) {
         var before = objects.get(object.name());
         if (before == null || !hasSameContent(object.declared(), before.declared())) {
             set(object.name(), new Entry(object.version(), object.declared(), anomaly));
@@ -378,12 +380,12 @@ final class ObjectCache {
         if (limit.isUnlimited() || limit.tryRemove(deleted.size(), present, now)) {
             deleted.forEach(name -> set(name, null));
         } else {
-            anomaly(deleted, Anomaly.MASS_DELETION);
+            anomaly(deleted, SuspiciousChange.MASS_DELETION);
         }
     }
 
-    private void anomaly(Collection<String> deleted, Anomaly anomaly) {
-        if (anomaly == Anomaly.ROLLED_BACK || !deleted.isEmpty()) {
+    private void anomaly(Collection<String> deleted, SuspiciousChange anomaly) {
+        if (anomaly == SuspiciousChange.ROLLED_BACK || !deleted.isEmpty()) {
             anomalyVersion = version;
         }
         deleted.forEach(name -> set(name, new Entry(version, null, anomaly)));

@@ -14,7 +14,7 @@ public sealed interface WatchUpdate {
     }
 
     /** The API server denied permission to list this kind. */
-    record Denied() implements WatchUpdate {}
+    record ListDenied() implements WatchUpdate {}
 
     /** An object was added or modified. */
     record Changed(CachedObject object) implements WatchUpdate {}
@@ -23,7 +23,7 @@ public sealed interface WatchUpdate {
     record Deleted(String name, long version) implements WatchUpdate {}
 
     /** The server's history shows that an object was deleted while no watch was running. */
-    record DeletedEarlier(String name) implements WatchUpdate {}
+    record DeletedWhileUnwatched(String name) implements WatchUpdate {}
 
     /** A watch bookmark: there are no further changes up to the given resource version. */
     record Bookmark(long version) implements WatchUpdate {}

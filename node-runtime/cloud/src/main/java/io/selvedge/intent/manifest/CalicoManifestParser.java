@@ -17,7 +17,7 @@ final class CalicoManifestParser {
         var name = name(document);
         var spec = document.get("spec", "spec: { cidr: 10.244.0.0/26, affinity: \"host:cloud1\" }");
         var node = spec.text("affinity");
-        return new DeclaredObject.OfBlock(
+        return new DeclaredObject.OfCalicoBlock(
                 ManifestValueParser.name(name),
                 name.location(),
                 node.startsWith(HOST_PREFIX) ? node.substring(HOST_PREFIX.length()) : "",
@@ -28,7 +28,7 @@ final class CalicoManifestParser {
     static DeclaredObject pool(YamlField document) throws ManifestException {
         var name = name(document);
         var spec = document.get("spec", "spec: { cidr: 10.244.0.0/16 }");
-        return new DeclaredObject.OfPool(
+        return new DeclaredObject.OfCalicoPool(
                 ManifestValueParser.name(name),
                 name.location(),
                 spec.flag("disabled", false)

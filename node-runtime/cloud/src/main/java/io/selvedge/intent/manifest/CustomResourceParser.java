@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.AccessRestriction;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObject.Connector;
 import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.RejectedChangeRestriction;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.Intent.PodPool;
 import java.util.ArrayList;
@@ -80,7 +80,7 @@ final class CustomResourceParser {
      * none. Returns null if a misspelled field or a value of the wrong type hides the list, so that
      * a typing error does not disconnect all members.
      */
-    static @Nullable AccessRestriction listedMembers(YamlField document) {
+    static @Nullable RejectedChangeRestriction listedMembers(YamlField document) {
         var listed = new HashSet<String>();
         try {
             if (document.get("metadata", "").find("deletionTimestamp") == null) {
@@ -93,7 +93,7 @@ final class CustomResourceParser {
         } catch (ManifestException _) {
             return null; // The caller already reports the first error of the Community.
         }
-        return new AccessRestriction.Members(listed);
+        return new RejectedChangeRestriction.ReducedMembers(listed);
     }
 
     /**
@@ -129,12 +129,12 @@ final class CustomResourceParser {
         }
         List<ValueWithLocation<Cidr>> podCidrs =
                 cidrs == null ? List.of() : widest(ManifestValueParser.cidrs(cidrs));
-        if (cidrs != null && podCidrs.size() > ClusterAdmission.MAX_POD_CIDRS) {
+        if (cidrs != null && podCidrs.size() > ClusterSetAdmission.MAX_POD_CIDRS) {
             throw cidrs.fault(
-                    "must list at most %d CIDRs".formatted(ClusterAdmission.MAX_POD_CIDRS),
+                    "must list at most %d CIDRs".formatted(ClusterSetAdmission.MAX_POD_CIDRS),
                     "list fewer, larger CIDRs");
         }
-        return new DeclaredObject.OfCluster(
+        return new DeclaredObject.OfMemberCluster(
                 ManifestValueParser.clusterName(name),
                 name.location(),
                 podCidrs,

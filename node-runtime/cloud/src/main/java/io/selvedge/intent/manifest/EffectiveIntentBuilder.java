@@ -43,7 +43,7 @@ public final class EffectiveIntentBuilder {
     /** The key that represents the objects whose keys were lost with them. */
     private static final String LOST_OBJECTS = "lost objects";
 
-    private final LastGoodFile file;
+    private final LastGoodObjectsFile file;
     private final HostResolver resolver;
     private final IntentHash hash = new IntentHash();
     private final IntentAssembler.Cache memory = new IntentAssembler.Cache();
@@ -62,7 +62,7 @@ public final class EffectiveIntentBuilder {
      * @param file the file that stores the last good objects
      */
     public EffectiveIntentBuilder(Path file, HostResolver resolver) {
-        this.file = new LastGoodFile(file);
+        this.file = new LastGoodObjectsFile(file);
         this.resolver = resolver;
         var content = this.file.read();
         this.lastGood = content.objects();

@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.AccessRestriction;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.DeclaredObjects.Rejection;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.RejectedChangeRestriction;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.model.DidYouMean;
 import java.util.ArrayList;
@@ -57,7 +57,7 @@ public final class ManifestReader {
                     new Rejection(
                             "",
                             error,
-                            text.isBlank() ? null : new AccessRestriction.FileComplete()));
+                            text.isBlank() ? null : new RejectedChangeRestriction.FileFullyRead()));
         }
         return new DeclaredObjects.Snapshot(declarations, rejections);
     }
@@ -97,9 +97,9 @@ public final class ManifestReader {
     }
 
     /** Returns the part of an invalid object that removes access, or null if there is none. */
-    private static @Nullable AccessRestriction restriction(ManifestObject object) {
+    private static @Nullable RejectedChangeRestriction restriction(ManifestObject object) {
         if (object.key().isEmpty()) {
-            return new AccessRestriction.FileComplete();
+            return new RejectedChangeRestriction.FileFullyRead();
         }
         return switch (object.kind()) {
             case "Community" -> CustomResourceParser.listedMembers(object.fields());
@@ -109,7 +109,7 @@ public final class ManifestReader {
         };
     }
 
-    private static @Nullable AccessRestriction invalidPolicy(ManifestObject object) {
+    private static @Nullable RejectedChangeRestriction invalidPolicy(ManifestObject object) {
         var kind =
                 object.kind().equals("NetworkPolicy")
                         ? IntentKind.POLICY
@@ -117,7 +117,7 @@ public final class ManifestReader {
         var substitute = PolicyManifestParser.substitute(object.fields(), kind.isNamespaced());
         return substitute == null || isOfOtherGroup(object, kind)
                 ? null
-                : new AccessRestriction.InvalidPolicy(substitute);
+                : new RejectedChangeRestriction.InvalidPolicy(substitute);
     }
 
     /** Returns whether another API, such as Calico's, uses the name of the kind for this object. */

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.AccessRestriction;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.RejectedChangeRestriction;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudToEdgePolicy;
@@ -136,17 +136,17 @@ public final class NodeManifestParser {
      * Reads the readiness and the labels that control access from an invalid Node. Other labels are
      * not read, because they may be the invalid part. Labels that cannot be read grant no access.
      */
-    static AccessRestriction accessLabels(YamlField document) {
+    static RejectedChangeRestriction accessLabels(YamlField document) {
         try {
             var labels = document.get("metadata", "").find("labels");
             var fields = labels == null ? Map.<String, YamlField>of() : labels.fields();
             var cloud = fields.get(CloudToEdgePolicy.LABEL);
-            return new AccessRestriction.NodeLabels(
+            return new RejectedChangeRestriction.NodeLabels(
                     cloud != null && !(cloud.isText() && cloud.text().equals("true")),
                     fields.containsKey(IntentAssembler.RELAY_LABEL),
                     isReadinessUnknown(document.find("status")));
         } catch (ManifestException _) {
-            return new AccessRestriction.NodeLabels(true, false, false);
+            return new RejectedChangeRestriction.NodeLabels(true, false, false);
         }
     }
 

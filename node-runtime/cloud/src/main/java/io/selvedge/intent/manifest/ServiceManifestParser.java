@@ -7,11 +7,11 @@ import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.ServiceSpec.Condition;
-import io.selvedge.model.ServiceSpec.Distribution;
+import io.selvedge.model.ServiceSpec.EndpointCondition;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.Port;
 import io.selvedge.model.ServiceSpec.TopologyLevel;
+import io.selvedge.model.ServiceSpec.TrafficDistribution;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -88,7 +88,7 @@ final class ServiceManifestParser {
         var addresses = clusterIps(spec);
         var nearness = nearness(metadata);
         if (nearness.isEmpty()) {
-            nearness = FrameworkTopologyParser.levels(metadata, onIgnored);
+            nearness = EdgeFrameworkTopologyParser.levels(metadata, onIgnored);
         }
         UnsupportedServiceFields.checkService(spec.unrecorded(), onIgnored);
         var labels = metadata.stringMap("labels");
@@ -116,7 +116,7 @@ final class ServiceManifestParser {
                         addresses.stream().map(ValueWithLocation::value).toList(),
                         ports,
                         affinitySeconds(spec),
-                        nearness.isEmpty() ? Distribution.EVEN : Distribution.NEAREST,
+                        nearness.isEmpty() ? TrafficDistribution.EVEN : TrafficDistribution.NEAREST,
                         new TreeSet<>(),
                         options),
                 name.location(),
@@ -265,7 +265,7 @@ final class ServiceManifestParser {
         var namespace = ManifestObject.namespace(metadata);
         var labels = metadata.find("labels");
         var service = labels == null ? "" : labels.text(SERVICE_NAME);
-        return new DeclaredObject.OfEndpoints(
+        return new DeclaredObject.OfEndpointSlice(
                 namespace + "/" + ManifestValueParser.name(name),
                 name.location(),
                 namespace + "/" + service,
@@ -344,14 +344,14 @@ final class ServiceManifestParser {
         var conditions = endpoint.find("conditions");
         var condition =
                 conditions == null || conditions.flag("ready", true)
-                        ? Condition.READY
+                        ? EndpointCondition.READY
                         : conditions.flag("serving", true) && conditions.flag("terminating", false)
-                                ? Condition.DRAINING
-                                : Condition.UNREADY;
+                                ? EndpointCondition.DRAINING
+                                : EndpointCondition.UNREADY;
         var hints = endpoint.find("hints");
         var flags = new TreeSet<ServiceSpec.EndpointFlag>();
         if (conditions != null
-                && condition == Condition.UNREADY
+                && condition == EndpointCondition.UNREADY
                 && conditions.flag("terminating", false)) {
             flags.add(ServiceSpec.EndpointFlag.TERMINATING);
         }

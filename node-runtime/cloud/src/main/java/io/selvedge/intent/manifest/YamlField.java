@@ -76,7 +76,7 @@ public record YamlField(String file, String path, Node node, Set<String> used) {
                         .build();
         var parser =
                 new ParserImpl(settings, new StreamReader(settings, text.replace("\uFEFF", "")));
-        var composer = new Composer(settings, new BoundedParser(parser));
+        var composer = new Composer(settings, new BoundedYamlParser(parser));
         try {
             while (composer.hasNext()) {
                 var node = composer.next();
@@ -84,7 +84,7 @@ public record YamlField(String file, String path, Node node, Set<String> used) {
                     reader.read(new YamlField(file, "", node, new HashSet<>()));
                 }
             }
-        } catch (BoundedParser.LimitExceeded limit) {
+        } catch (BoundedYamlParser.LimitExceededException limit) {
             throw new ManifestException(
                     locationOf(file, "", limit.getProblemMark())
                             .error(

@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  * indicates a broken connection. Thread-safe.
  */
 final class RenewingWatch implements Watch {
-    private final Opener opener;
+    private final RequestSender opener;
     private final Duration timeout;
     private final Duration gracePeriod;
     private final BiConsumer<Watcher.Action, GenericKubernetesResource> onEvent;
@@ -30,7 +30,7 @@ final class RenewingWatch implements Watch {
     private volatile Request request;
 
     /** Sends one watch request, and throws if the server rejects it. */
-    interface Opener {
+    interface RequestSender {
         Watch open(
                 long version,
                 BiConsumer<Watcher.Action, GenericKubernetesResource> onEvent,
@@ -52,7 +52,7 @@ final class RenewingWatch implements Watch {
      * @param gracePeriod the longest time by which a request may outlast its timeout
      */
     RenewingWatch(
-            Opener opener,
+            RequestSender opener,
             long version,
             Duration timeout,
             Duration gracePeriod,

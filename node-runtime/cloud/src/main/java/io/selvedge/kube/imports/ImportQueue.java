@@ -23,14 +23,14 @@ final class ImportQueue {
         INCOMPLETE
     }
 
-    private final List<SequencedSet<ImportKey>> queues =
-            Stream.<SequencedSet<ImportKey>>generate(LinkedHashSet::new)
+    private final List<SequencedSet<ImportObjectKey>> queues =
+            Stream.<SequencedSet<ImportObjectKey>>generate(LinkedHashSet::new)
                     .limit(Priority.values().length)
                     .toList();
 
     /** Adds an object. An object that already waits moves only to a higher priority. */
     @SuppressWarnings("EnumOrdinal") // the constants are declared in the order of their queues
-    void add(ImportKey key, Priority priority) {
+    void add(ImportObjectKey key, Priority priority) {
         int level = priority.ordinal();
         if (queues.subList(0, level).stream().noneMatch(queue -> queue.contains(key))) {
             queues.subList(level + 1, queues.size()).forEach(queue -> queue.remove(key));
@@ -43,7 +43,7 @@ final class ImportQueue {
     }
 
     /** Removes and returns the most urgent object. The queue must not be empty. */
-    ImportKey take() {
+    ImportObjectKey take() {
         return queues.stream()
                 .filter(queue -> !queue.isEmpty())
                 .findFirst()

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.imports;
 
-import static io.selvedge.kube.imports.ImportObjects.version;
+import static io.selvedge.kube.imports.GlobalServiceObjects.version;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
@@ -11,7 +11,7 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.imports.ImportPlanner;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.imports.ImportQueue.Priority;
-import io.selvedge.kube.model.DesiredJson;
+import io.selvedge.kube.model.DesiredFieldMerger;
 import io.selvedge.model.DerivedServiceNames;
 import java.net.HttpURLConnection;
 import java.time.Duration;
@@ -39,8 +39,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ImportReconciler {
     /** The Service through which the cluster's CoreDNS reaches the zones of the cluster set. */
-    static final ImportKey DNS_SERVICE =
-            new ImportKey(ImportKind.SERVICE, ImportPlanner.DNS_NAMESPACE, ImportPlanner.DNS_NAME);
+    static final ImportObjectKey DNS_SERVICE =
+            new ImportObjectKey(
+                    ImportObjectKind.SERVICE, ImportPlanner.DNS_NAMESPACE, ImportPlanner.DNS_NAME);
 
     /** The number of objects per round, so that a large import does not delay a failover. */
     private static final int BATCH_SIZE = 20;
@@ -51,17 +52,17 @@ final class ImportReconciler {
      */
     private static final Duration DELETION_DELAY = Duration.ofSeconds(15);
 
-    private final Map<String, List<ImportKey>> keysByOwner = new LinkedHashMap<>();
+    private final Map<String, List<ImportObjectKey>> keysByOwner = new LinkedHashMap<>();
     private final SerializedObjects desired = new SerializedObjects();
     private final SerializedObjects live = new SerializedObjects();
     private final Set<String> namespaces = new HashSet<>();
     private final ImportQueue changed = new ImportQueue();
     private final ImportWriteFailures failures = new ImportWriteFailures();
-    private final Map<ImportKey, Long> deleteAt = new HashMap<>();
-    private final NavigableSet<ImportKey> withoutNamespace = new TreeSet<>();
+    private final Map<ImportObjectKey, Long> deleteAt = new HashMap<>();
+    private final NavigableSet<ImportObjectKey> withoutNamespace = new TreeSet<>();
 
     /** The objects that were desired earlier in this run, until the desired state is complete. */
-    private final Set<ImportKey> withdrawn = new HashSet<>();
+    private final Set<ImportObjectKey> withdrawn = new HashSet<>();
 
     private boolean complete;
     private boolean watchesImports;
@@ -77,7 +78,7 @@ final class ImportReconciler {
     }
 
     /** Replaces the desired objects of one owner, such as a global service. */
-    void desire(String owner, Map<ImportKey, ObjectNode> objects) {
+    void desire(String owner, Map<ImportObjectKey, ObjectNode> objects) {
         var before =
                 objects.isEmpty()
                         ? keysByOwner.remove(owner)
@@ -88,7 +89,7 @@ final class ImportReconciler {
                 markChanged(key, inUse);
             }
         }
-        for (var key : before == null ? List.<ImportKey>of() : before) {
+        for (var key : before == null ? List.<ImportObjectKey>of() : before) {
             if (!objects.containsKey(key)) {
                 desired.keys().remove(key);
                 markChanged(key, inUse);
@@ -99,18 +100,18 @@ final class ImportReconciler {
         }
     }
 
-    private void markChanged(ImportKey key) {
+    private void markChanged(ImportObjectKey key) {
         markChanged(key, live.keys().contains(key) && desired.keys().contains(key));
     }
 
     /** Queues an object. It is in use if its import is desired and already has objects. */
-    private void markChanged(ImportKey key, boolean inUse) {
+    private void markChanged(ImportObjectKey key, boolean inUse) {
         Priority priority;
-        if (inUse && key.kind() == ImportKind.SLICE) {
+        if (inUse && key.kind() == ImportObjectKind.SLICE) {
             priority = Priority.ENDPOINTS;
         } else if (live.keys().contains(key)) {
             priority = Priority.UPDATE;
-        } else if (key.kind() == ImportKind.SERVICE_IMPORT
+        } else if (key.kind() == ImportObjectKind.SERVICE_IMPORT
                 && ServiceImportObjects.isPending(desired.get(key))) {
             priority = Priority.INCOMPLETE;
         } else {
@@ -120,7 +121,7 @@ final class ImportReconciler {
     }
 
     /** Queues the matching desired objects, so that those of one owner are adjacent. */
-    private void markDesired(Predicate<ImportKey> filter) {
+    private void markDesired(Predicate<ImportObjectKey> filter) {
         keysByOwner.values().stream()
                 .flatMap(List::stream)
                 .filter(filter)
@@ -149,8 +150,8 @@ final class ImportReconciler {
     }
 
     /** Records a listed, modified or deleted object, unless a later version is already known. */
-    void observe(ImportKind kind, ObjectNode object, boolean deleted) {
-        var key = ImportKey.of(kind, object);
+    void observe(ImportObjectKind kind, ObjectNode object, boolean deleted) {
+        var key = ImportObjectKey.of(kind, object);
         var known = live.get(key);
         if (known == null
                 || version(object) > version(known)
@@ -173,11 +174,11 @@ final class ImportReconciler {
 
     /** Returns whether the cluster has a global service, and not only {@link #DNS_SERVICE}. */
     boolean hasGlobalServices() {
-        return desires(ImportKind.GLOBAL_SERVICE) || desires(ImportKind.SERVICE_IMPORT);
+        return desires(ImportObjectKind.GLOBAL_SERVICE) || desires(ImportObjectKind.SERVICE_IMPORT);
     }
 
-    boolean desires(ImportKind kind) {
-        var first = desired.keys().ceiling(new ImportKey(kind, "", ""));
+    boolean desires(ImportObjectKind kind) {
+        var first = desired.keys().ceiling(new ImportObjectKey(kind, "", ""));
         return first != null && first.kind() == kind;
     }
 
@@ -185,7 +186,7 @@ final class ImportReconciler {
     void setWatchesImports(boolean watched) {
         watchesImports = watched;
         if (watched) {
-            markDesired(key -> key.kind() == ImportKind.SERVICE_IMPORT);
+            markDesired(key -> key.kind() == ImportObjectKind.SERVICE_IMPORT);
         }
     }
 
@@ -234,9 +235,11 @@ final class ImportReconciler {
                 written++;
                 failures.add(key, failed, live.keys().contains(key), millis);
             }
-            if (key.kind() == ImportKind.SERVICE_IMPORT && wasForeign != failures.isForeign(key)) {
+            if (key.kind() == ImportObjectKind.SERVICE_IMPORT
+                    && wasForeign != failures.isForeign(key)) {
                 var derived = DerivedServiceNames.clusterSet(key.name());
-                markChanged(new ImportKey(ImportKind.SERVICE, key.namespace(), derived));
+                markChanged(
+                        new ImportObjectKey(ImportObjectKind.SERVICE, key.namespace(), derived));
                 markSlicesChanged(key.namespace(), derived);
             }
         }
@@ -244,7 +247,7 @@ final class ImportReconciler {
     }
 
     /** Reconciles one object, and returns whether it sent a request. */
-    private boolean reconcile(Api api, ImportKey key, long millis, Instant now) {
+    private boolean reconcile(Api api, ImportObjectKey key, long millis, Instant now) {
         var target = desired.get(key);
         var existing = live.get(key);
         var due = deleteAt.remove(key);
@@ -256,7 +259,7 @@ final class ImportReconciler {
             if (existing == null || !mayDelete(key, existing)) {
                 return false;
             }
-            if (key.kind() == ImportKind.SERVICE) {
+            if (key.kind() == ImportObjectKind.SERVICE) {
                 long at = due == null ? millis + DELETION_DELAY.toMillis() : due;
                 deleteAt.put(key, at);
                 if (millis < at) {
@@ -270,13 +273,13 @@ final class ImportReconciler {
             return false;
         }
         // kube-proxy would add the endpoints to any Service with that name, even a foreign Service.
-        var service = ImportObjects.serviceOf(target);
+        var service = GlobalServiceObjects.serviceOf(target);
         if (!service.name().isEmpty()
                 && !live.keys().contains(service)
                 && !ServiceImportObjects.isHeadlessSlice(target)) {
             return existing != null && delete(api, key, existing);
         }
-        if (key.kind() == ImportKind.SERVICE_IMPORT && !watchesImports) {
+        if (key.kind() == ImportObjectKind.SERVICE_IMPORT && !watchesImports) {
             return false;
         }
         if (!complete
@@ -285,8 +288,8 @@ final class ImportReconciler {
             return false;
         }
         if (existing != null
-                && key.kind() == ImportKind.SERVICE
-                && ImportObjects.needsReplacement(existing, target)) {
+                && key.kind() == ImportObjectKind.SERVICE
+                && GlobalServiceObjects.needsReplacement(existing, target)) {
             delete(api, key, existing);
             markChanged(key, true); // A rejected deletion is retried only after its backoff.
             return true;
@@ -296,16 +299,16 @@ final class ImportReconciler {
         if (existing != null) {
             content.remove("apiVersion"); // The CRD may serve only an earlier version.
         }
-        if (key.kind() == ImportKind.SERVICE_IMPORT && existing != null) {
-            ExportedMetadata.removeWithdrawn(existing, content);
+        if (key.kind() == ImportObjectKind.SERVICE_IMPORT && existing != null) {
+            ExportedMetadataCopier.removeWithdrawn(existing, content);
         }
-        var owner = ImportObjects.ownerOf(target);
-        if (owner.kind() == ImportKind.SERVICE_IMPORT && failures.isForeign(owner)) {
+        var owner = GlobalServiceObjects.ownerOf(target);
+        if (owner.kind() == ImportObjectKind.SERVICE_IMPORT && failures.isForeign(owner)) {
             // The other implementation must not use these endpoints, but kube-proxy still needs
             // them.
             ServiceImportObjects.detach(content);
         }
-        boolean differs = existing == null || !DesiredJson.matches(existing, content);
+        boolean differs = existing == null || !DesiredFieldMerger.matches(existing, content);
         if (existing == null) {
             existing =
                     write(
@@ -313,7 +316,8 @@ final class ImportReconciler {
                             key,
                             "POST",
                             key.collectionPath(),
-                            DesiredJson.overlay(JsonNodeFactory.instance.objectNode(), content));
+                            DesiredFieldMerger.overlay(
+                                    JsonNodeFactory.instance.objectNode(), content));
         } else if (differs) {
             existing =
                     write(
@@ -321,51 +325,51 @@ final class ImportReconciler {
                             key,
                             "PUT",
                             key.path(),
-                            DesiredJson.overlay(existing.deepCopy(), content));
+                            DesiredFieldMerger.overlay(existing.deepCopy(), content));
         }
         return (status instanceof ObjectNode fields && writeStatus(api, key, existing, fields, now))
                 || differs;
     }
 
-    private boolean mayDelete(ImportKey key, JsonNode existing) {
+    private boolean mayDelete(ImportObjectKey key, JsonNode existing) {
         // The Corefile contains the address of the DNS Service, so that address must never change.
         if (key.equals(DNS_SERVICE)) {
             return false;
         }
-        var owner = ImportObjects.ownerOf(existing);
-        var planned = key.kind() == ImportKind.SLICE ? desired.get(owner) : null;
+        var owner = GlobalServiceObjects.ownerOf(existing);
+        var planned = key.kind() == ImportObjectKind.SLICE ? desired.get(owner) : null;
         return complete
                 || withdrawn.contains(key)
                 || (planned != null
-                        && (owner.kind() != ImportKind.SERVICE_IMPORT
+                        && (owner.kind() != ImportObjectKind.SERVICE_IMPORT
                                 || ServiceImportObjects.listsSourceOf(planned, existing)));
     }
 
     private boolean writeStatus(
-            Api api, ImportKey key, ObjectNode existing, ObjectNode status, Instant now) {
+            Api api, ImportObjectKey key, ObjectNode existing, ObjectNode status, Instant now) {
         long generation = existing.at("/metadata/generation").asLong();
-        if (key.kind() == ImportKind.GLOBAL_SERVICE) {
+        if (key.kind() == ImportObjectKind.GLOBAL_SERVICE) {
             status.put("observedGeneration", generation);
         }
-        ImportObjects.stampConditions(
+        GlobalServiceObjects.stampConditions(
                 status.path("conditions"), existing.at("/status/conditions"), generation, now);
-        if (DesiredJson.matches(existing.path("status"), status)) {
+        if (DesiredFieldMerger.matches(existing.path("status"), status)) {
             return false;
         }
         var object = existing.deepCopy();
-        DesiredJson.overlay(object.putObject("status"), status);
+        DesiredFieldMerger.overlay(object.putObject("status"), status);
         write(api, key, "PUT", key.path() + "/status", object);
         return true;
     }
 
     private ObjectNode write(
-            Api api, ImportKey key, String method, String path, ObjectNode object) {
+            Api api, ImportObjectKey key, String method, String path, ObjectNode object) {
         var stored = api.send(method, path, object);
         store(key, stored);
         return stored;
     }
 
-    private boolean delete(Api api, ImportKey key, JsonNode existing) {
+    private boolean delete(Api api, ImportObjectKey key, JsonNode existing) {
         var options = JsonNodeFactory.instance.objectNode();
         options.putObject("preconditions")
                 .put("uid", existing.at("/metadata/uid").asText())
@@ -381,13 +385,13 @@ final class ImportReconciler {
         return true;
     }
 
-    private void store(ImportKey key, @Nullable ObjectNode object) {
+    private void store(ImportObjectKey key, @Nullable ObjectNode object) {
         boolean existed = live.keys().remove(key);
         if (object != null) {
             object.withObject("/metadata").remove("managedFields");
             live.put(key, object);
         }
-        if (key.kind() == ImportKind.SERVICE && existed == (object == null)) {
+        if (key.kind() == ImportObjectKind.SERVICE && existed == (object == null)) {
             markSlicesChanged(key.namespace(), key.name());
         }
     }
@@ -395,8 +399,8 @@ final class ImportReconciler {
     private void markSlicesChanged(String namespace, String service) {
         desired.keys()
                 .subSet(
-                        new ImportKey(ImportKind.SLICE, namespace, service + "-"),
-                        new ImportKey(ImportKind.SLICE, namespace, service + "."))
+                        new ImportObjectKey(ImportObjectKind.SLICE, namespace, service + "-"),
+                        new ImportObjectKey(ImportObjectKind.SLICE, namespace, service + "."))
                 .forEach(slice -> markChanged(slice, true));
     }
 }

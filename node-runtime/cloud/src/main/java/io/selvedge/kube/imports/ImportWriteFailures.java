@@ -27,7 +27,7 @@ final class ImportWriteFailures {
     private static final Backoff RETRIES =
             Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(16));
 
-    private final Map<ImportKey, Failure> failures = new TreeMap<>();
+    private final Map<ImportObjectKey, Failure> failures = new TreeMap<>();
 
     private record Failure(
             String message, boolean forbidden, boolean foreign, Backoff backoff, long retryAt) {}
@@ -37,7 +37,7 @@ final class ImportWriteFailures {
      *
      * @param exists whether a managed object with that key exists
      */
-    void add(ImportKey key, KubernetesClientException failed, boolean exists, long millis) {
+    void add(ImportObjectKey key, KubernetesClientException failed, boolean exists, long millis) {
         var before = failures.get(key);
         var backoff = before == null ? RETRIES : before.backoff().doubled();
         boolean foreign = failed.getCode() == HttpURLConnection.HTTP_CONFLICT && !exists;
@@ -54,22 +54,22 @@ final class ImportWriteFailures {
         failures.put(key, new Failure(message, forbidden, foreign, backoff, retryAt));
     }
 
-    void remove(ImportKey key) {
+    void remove(ImportObjectKey key) {
         failures.remove(key);
     }
 
-    boolean contains(ImportKey key) {
+    boolean contains(ImportObjectKey key) {
         return failures.containsKey(key);
     }
 
     /** Returns whether an object that Selvedge does not manage has this key. */
-    boolean isForeign(ImportKey key) {
+    boolean isForeign(ImportObjectKey key) {
         var failure = failures.get(key);
         return failure != null && failure.foreign();
     }
 
     /** Returns the objects whose write may be attempted again. */
-    Stream<ImportKey> due(long millis) {
+    Stream<ImportObjectKey> due(long millis) {
         return failures.entrySet().stream()
                 .filter(each -> millis >= each.getValue().retryAt())
                 .map(Map.Entry::getKey);
@@ -87,12 +87,12 @@ final class ImportWriteFailures {
     }
 
     /** Returns a message for each namespace of the objects whose namespace does not exist. */
-    static List<String> missingNamespaces(NavigableSet<ImportKey> keys) {
+    static List<String> missingNamespaces(NavigableSet<ImportObjectKey> keys) {
         var messages = new ArrayList<String>();
         // Only the first key of each kind and namespace is visited, because each round calls this.
         for (var key = keys.isEmpty() ? null : keys.first();
                 key != null;
-                key = keys.ceiling(new ImportKey(key.kind(), key.namespace() + "\0", ""))) {
+                key = keys.ceiling(new ImportObjectKey(key.kind(), key.namespace() + "\0", ""))) {
             messages.add(
                     ("the global services of namespace %s have no objects and no ClusterIP, because"
                                     + " that namespace does not exist in this cluster or is being"

@@ -8,7 +8,7 @@ import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.Watcher;
 import io.selvedge.imports.DerivedService;
-import io.selvedge.imports.ImportedService;
+import io.selvedge.imports.ImportedGlobalService;
 import io.selvedge.imports.PlannedServiceImport;
 import io.selvedge.intent.ApiKind;
 import io.selvedge.intent.IntentKind;
@@ -79,8 +79,8 @@ public final class KubeImportWriter implements AutoCloseable {
     }
 
     /** Sets the desired state of the global service {@code namespace/name}. Null deletes it. */
-    public void update(String id, @Nullable ImportedService service) {
-        reconciler.desire(id, service == null ? Map.of() : ImportObjects.of(service));
+    public void update(String id, @Nullable ImportedGlobalService service) {
+        reconciler.desire(id, service == null ? Map.of() : GlobalServiceObjects.of(service));
     }
 
     /** Sets the desired state of the ServiceImport {@code namespace/name}. Null deletes it. */
@@ -93,7 +93,7 @@ public final class KubeImportWriter implements AutoCloseable {
      * Sets the Service that leads to the connectors' DNS servers. Null deletes only its endpoints.
      */
     public void updateDns(@Nullable DerivedService service) {
-        reconciler.desire("", service == null ? Map.of() : ImportObjects.of(service));
+        reconciler.desire("", service == null ? Map.of() : GlobalServiceObjects.of(service));
     }
 
     /** Allows the deletion of objects from an earlier run, once the node has loaded its records. */
@@ -119,7 +119,7 @@ public final class KubeImportWriter implements AutoCloseable {
         try {
             var current = connect(millis);
             var client = current.client();
-            if (!reconciler.desires(ImportKind.SERVICE_IMPORT)) {
+            if (!reconciler.desires(ImportObjectKind.SERVICE_IMPORT)) {
                 importsProblem = null;
             } else if (serviceImports == null && millis >= importsCheckAt) {
                 watchImports(current, millis);
@@ -159,7 +159,7 @@ public final class KubeImportWriter implements AutoCloseable {
     public void checkCorefile(boolean needed, long millis) {
         var address = reconciler.dnsAddress();
         var zones = new ArrayList<String>();
-        if (reconciler.desires(ImportKind.SERVICE_IMPORT)) {
+        if (reconciler.desires(ImportObjectKind.SERVICE_IMPORT)) {
             zones.add("clusterset.local");
         }
         if (needed) {
@@ -240,13 +240,17 @@ public final class KubeImportWriter implements AutoCloseable {
         resyncAt = Long.MAX_VALUE;
         reconciler.reset();
         serviceImports = null;
-        for (var kind : List.of(ImportKind.SERVICE, ImportKind.SLICE, ImportKind.GLOBAL_SERVICE)) {
+        for (var kind :
+                List.of(
+                        ImportObjectKind.SERVICE,
+                        ImportObjectKind.SLICE,
+                        ImportObjectKind.GLOBAL_SERVICE)) {
             try {
                 listAndWatch(
                         next, kind, (object, deleted) -> reconciler.observe(kind, object, deleted));
             } catch (KubernetesClientException failed) {
                 // Derived Services also work without the GlobalService CRD.
-                if (kind != ImportKind.GLOBAL_SERVICE
+                if (kind != ImportObjectKind.GLOBAL_SERVICE
                         || failed.getCode() != HttpURLConnection.HTTP_NOT_FOUND) {
                     throw failed;
                 }
@@ -272,7 +276,7 @@ public final class KubeImportWriter implements AutoCloseable {
      * All other objects also work without that CRD and without the permission.
      */
     private void watchImports(Session current, long millis) {
-        var kind = ImportKind.SERVICE_IMPORT;
+        var kind = ImportObjectKind.SERVICE_IMPORT;
         var earlier = kind.inVersion(Objects.requireNonNull(kind.earlierApiVersion()));
         importsCheckAt = millis + CRD_CHECK_INTERVAL.toMillis();
         for (var version : List.of(kind, earlier)) {
@@ -344,7 +348,7 @@ public final class KubeImportWriter implements AutoCloseable {
     }
 
     private ObjectNode send(KubeApiClient client, String method, String path, JsonNode body) {
-        var preferred = "/apis/" + ImportKind.SERVICE_IMPORT.apiVersion();
+        var preferred = "/apis/" + ImportObjectKind.SERVICE_IMPORT.apiVersion();
         if (serviceImports != null && path.startsWith(preferred)) {
             // Both versions have the same fields, and the CRD may serve only the earlier version.
             path = "/apis/" + serviceImports.apiVersion() + path.substring(preferred.length());

@@ -29,11 +29,12 @@ import org.jspecify.annotations.Nullable;
 final class SerializedObjects {
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private final NavigableMap<ImportKey, byte[]> objects = new TreeMap<>();
-    private final Map<ImportKind, byte[]> dictionaries = new EnumMap<>(ImportKind.class);
+    private final NavigableMap<ImportObjectKey, byte[]> objects = new TreeMap<>();
+    private final Map<ImportObjectKind, byte[]> dictionaries =
+            new EnumMap<>(ImportObjectKind.class);
 
     /** Stores a copy of the object, and returns whether its text differs from the previous one. */
-    boolean put(ImportKey key, ObjectNode object) {
+    boolean put(ImportObjectKey key, ObjectNode object) {
         try {
             var text = JSON.writeValueAsBytes(object);
             var compressed = compress(text, dictionaries.computeIfAbsent(key.kind(), _ -> text));
@@ -54,7 +55,7 @@ final class SerializedObjects {
     }
 
     /** Returns a copy of the object, or null if there is none. */
-    @Nullable ObjectNode get(ImportKey key) {
+    @Nullable ObjectNode get(ImportObjectKey key) {
         var compressed = objects.get(key);
         if (compressed == null) {
             return null;
@@ -76,7 +77,7 @@ final class SerializedObjects {
     }
 
     /** Returns a view of the keys. Removing a key removes its object. */
-    NavigableSet<ImportKey> keys() {
+    NavigableSet<ImportObjectKey> keys() {
         return objects.navigableKeySet();
     }
 }

@@ -4,7 +4,7 @@ package io.selvedge.kube.imports;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.selvedge.imports.ImportedService.Problem;
+import io.selvedge.imports.ImportedGlobalService.Problem;
 import io.selvedge.imports.PlannedServiceImport;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.ServiceSpec;
@@ -40,7 +40,7 @@ final class ServiceExportConditions {
             @Nullable String exportFailure) {
         var conditions = JsonNodeFactory.instance.arrayNode();
         var invalid = error.isEmpty() ? invalidity(id, service) : new Problem("InvalidSpec", error);
-        ImportObjects.addCondition(
+        GlobalServiceObjects.addCondition(
                 conditions,
                 "Valid",
                 invalid == null,
@@ -62,12 +62,13 @@ final class ServiceExportConditions {
                             (invalid == null
                                             ? "the Service is exported"
                                             : "the last valid version of this object is in effect")
-                                    + ExportedMetadata.describeOmitted(exported.properties()));
+                                    + ExportedMetadataCopier.describeOmitted(
+                                            exported.properties()));
         }
-        ImportObjects.addCondition(
+        GlobalServiceObjects.addCondition(
                 conditions, "Ready", exported != null && failure == null, readiness);
         var conflicts = exported == null ? List.<Problem>of() : exported.conflicts();
-        ImportObjects.addCondition(
+        GlobalServiceObjects.addCondition(
                 conditions,
                 "Conflict",
                 !conflicts.isEmpty(),

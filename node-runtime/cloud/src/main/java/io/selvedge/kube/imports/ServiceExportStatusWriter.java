@@ -13,7 +13,7 @@ import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.control.ObjectApplier;
-import io.selvedge.kube.model.DesiredJson;
+import io.selvedge.kube.model.DesiredFieldMerger;
 import io.selvedge.model.Digests;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.PersistentSortedMap;
@@ -51,10 +51,10 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
     private static final Duration RETRY_DELAY = Duration.ofSeconds(4);
 
     private final ObjectApplier api;
-    private final Map<String, Observed> exports = new ConcurrentHashMap<>();
+    private final Map<String, ObservedExport> exports = new ConcurrentHashMap<>();
     private final NavigableSet<String> changed = new ConcurrentSkipListSet<>();
 
-    private final Map<String, Attempt> attempts = new HashMap<>();
+    private final Map<String, WriteAttempt> attempts = new HashMap<>();
     private final Map<String, Long> dueAt = new HashMap<>();
     private final SortedMap<String, String> problems = new TreeMap<>();
     private PersistentSortedMap<String, ServiceIntent> services = PersistentSortedMap.empty();
@@ -62,7 +62,7 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
     private long retryAt = Long.MIN_VALUE;
 
     /** A ServiceExport. Its conditions are stored as JSON text, which is smaller than a tree. */
-    private record Observed(
+    private record ObservedExport(
             String apiVersion, String uid, long generation, String error, String conditionsText) {
         JsonNode conditions() {
             try {
@@ -74,8 +74,8 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
     }
 
     /** The hash of the conditions for one generation, and the earliest time to write them. */
-    private record Attempt(String uid, long generation, String hash, long notBefore) {
-        Attempt(Observed export, ArrayNode desired, long notBefore) {
+    private record WriteAttempt(String uid, long generation, String hash, long notBefore) {
+        WriteAttempt(ObservedExport export, ArrayNode desired, long notBefore) {
             this(
                     export.uid(),
                     export.generation(),
@@ -83,8 +83,8 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
                     notBefore);
         }
 
-        boolean isFor(Observed export, ArrayNode desired) {
-            return equals(new Attempt(export, desired, notBefore));
+        boolean isFor(ObservedExport export, ArrayNode desired) {
+            return equals(new WriteAttempt(export, desired, notBefore));
         }
     }
 
@@ -106,7 +106,7 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
         }
         exports.put(
                 id,
-                new Observed(
+                new ObservedExport(
                         object.getApiVersion(),
                         metadata.getUid(),
                         Objects.requireNonNullElse(metadata.getGeneration(), 0L),
@@ -195,7 +195,7 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
         boolean isRepeated = attempt != null && attempt.isFor(export, desired);
         var conditions = desired.deepCopy();
         var stored = export.conditions();
-        ImportObjects.stampConditions(conditions, stored, export.generation(), now);
+        GlobalServiceObjects.stampConditions(conditions, stored, export.generation(), now);
         // The watch may not have reported the previous write yet, which this write must replace.
         if ((attempt == null || isRepeated) && isStored(conditions, stored)) {
             problems.remove(id);
@@ -215,7 +215,7 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
             notBefore = isDue ? millis + RETRY_DELAY.toMillis() : notBefore;
             dueAt.put(id, notBefore);
         }
-        attempts.put(id, new Attempt(export, desired, notBefore));
+        attempts.put(id, new WriteAttempt(export, desired, notBefore));
         return isDue;
     }
 
@@ -224,16 +224,16 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
                 .valueStream()
                 .allMatch(condition ->
                         existing.valueStream()
-                                .anyMatch(stored -> DesiredJson.matches(stored, condition)));
+                                .anyMatch(stored -> DesiredFieldMerger.matches(stored, condition)));
     }
 
     /** Applies the conditions, which leaves other types in place. Returns false if that fails. */
-    private boolean write(String id, Observed export, ArrayNode conditions, long millis) {
+    private boolean write(String id, ObservedExport export, ArrayNode conditions, long millis) {
 
         try {
             api.applyStatus(
                     IntentKind.SERVICE_EXPORT.inVersion(export.apiVersion()),
-                    ImportKind.MANAGER,
+                    ImportObjectKind.MANAGER,
                     id,
                     export.uid(),
                     Map.of("conditions", conditions));

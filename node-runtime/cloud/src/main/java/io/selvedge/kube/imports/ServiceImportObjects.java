@@ -5,7 +5,7 @@ package io.selvedge.kube.imports;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.imports.ImportedService.Problem;
+import io.selvedge.imports.ImportedGlobalService.Problem;
 import io.selvedge.imports.PlannedServiceImport;
 import io.selvedge.imports.PlannedServiceImport.Endpoint;
 import io.selvedge.imports.PlannedServiceImport.Location;
@@ -36,28 +36,32 @@ final class ServiceImportObjects {
     private ServiceImportObjects() {}
 
     /** The properties that all endpoints of an EndpointSlice share. */
-    private record SliceGroup(
+    private record EndpointSliceKey(
             String cluster, IpFamily family, SortedMap<ServiceSpec.Port, Integer> targets) {}
 
     /** Returns the ServiceImport of a Service, its derived Service and its EndpointSlices. */
-    static Map<ImportKey, ObjectNode> of(PlannedServiceImport service) {
-        var objects = new TreeMap<ImportKey, ObjectNode>();
+    static Map<ImportObjectKey, ObjectNode> of(PlannedServiceImport service) {
+        var objects = new TreeMap<ImportObjectKey, ObjectNode>();
         var properties = service.properties();
         if (service.derived() != null) {
-            var derived = ImportObjects.addService(objects, service.derived());
-            ImportObjects.labels(derived).put(IntentKind.MCS_SERVICE_LABEL, service.name());
+            var derived = GlobalServiceObjects.addService(objects, service.derived());
+            GlobalServiceObjects.labels(derived).put(IntentKind.MCS_SERVICE_LABEL, service.name());
             putPortsAndPolicy(derived.withObject("/spec"), properties);
         }
         addSlices(objects, service);
         var object =
-                ImportObjects.add(
-                        objects, ImportKind.SERVICE_IMPORT, service.namespace(), service.name());
-        ExportedMetadata.copy(properties, object);
+                GlobalServiceObjects.add(
+                        objects,
+                        ImportObjectKind.SERVICE_IMPORT,
+                        service.namespace(),
+                        service.name());
+        ExportedMetadataCopier.copy(properties, object);
         spec(object.putObject("spec"), service);
         status(object.putObject("status"), service);
         objects.values()
                 .forEach(each ->
-                        ImportObjects.labels(each).put(IntentKind.IMPORT_LABEL, service.name()));
+                        GlobalServiceObjects.labels(each)
+                                .put(IntentKind.IMPORT_LABEL, service.name()));
         return objects;
     }
 
@@ -69,8 +73,10 @@ final class ServiceImportObjects {
         var families = spec.putArray("ipFamilies");
         service.families().forEach(family -> families.add(family.apiName()));
         putPortsAndPolicy(spec, properties);
-        ImportObjects.putAffinity(spec, properties.affinitySeconds());
-        spec.put("trafficDistribution", ImportObjects.orNull(properties.trafficDistribution()));
+        GlobalServiceObjects.putAffinity(spec, properties.affinitySeconds());
+        spec.put(
+                "trafficDistribution",
+                GlobalServiceObjects.orNull(properties.trafficDistribution()));
     }
 
     private static void putPortsAndPolicy(
@@ -85,10 +91,10 @@ final class ServiceImportObjects {
             PlannedServiceImport.Properties properties,
             ServiceSpec.Port port,
             int number) {
-        ImportObjects.addPort(ports, port, number)
+        GlobalServiceObjects.addPort(ports, port, number)
                 .put(
                         "appProtocol",
-                        ImportObjects.orNull(properties.ports().getOrDefault(port, "")));
+                        GlobalServiceObjects.orNull(properties.ports().getOrDefault(port, "")));
     }
 
     private static void status(ObjectNode status, PlannedServiceImport service) {
@@ -98,14 +104,14 @@ final class ServiceImportObjects {
         var details =
                 Objects.requireNonNullElseGet(
                         service.notReady(), () -> new Problem("Ready", "the Service is imported"));
-        ImportObjects.addCondition(
+        GlobalServiceObjects.addCondition(
                 status.putArray("conditions"),
                 "Ready",
                 service.notReady() == null,
                 new Problem(
                         details.reason(),
                         details.message()
-                                + ExportedMetadata.describeOmitted(service.properties())));
+                                + ExportedMetadataCopier.describeOmitted(service.properties())));
     }
 
     /**
@@ -113,11 +119,11 @@ final class ServiceImportObjects {
      * that a change of the type replaces the slices.
      */
     private static void addSlices(
-            Map<ImportKey, ObjectNode> objects, PlannedServiceImport service) {
-        var groups = new LinkedHashMap<SliceGroup, List<Endpoint>>();
+            Map<ImportObjectKey, ObjectNode> objects, PlannedServiceImport service) {
+        var groups = new LinkedHashMap<EndpointSliceKey, List<Endpoint>>();
         for (var endpoint : service.endpoints()) {
             groups.computeIfAbsent(
-                            new SliceGroup(
+                            new EndpointSliceKey(
                                     endpoint.cluster(),
                                     IpFamily.of(endpoint.address()),
                                     endpoint.targets()),
@@ -135,11 +141,12 @@ final class ServiceImportObjects {
                                     service.derived() == null ? "pods-" : "");
             for (var endpoints :
                     all.stream()
-                            .gather(Gatherers.windowFixed(ImportObjects.MAX_SLICE_ENDPOINTS))
+                            .gather(Gatherers.windowFixed(GlobalServiceObjects.MAX_SLICE_ENDPOINTS))
                             .toList()) {
                 var name = prefix + (counts.merge(prefix, 1, Integer::sum) - 1);
                 fillSlice(
-                        ImportObjects.add(objects, ImportKind.SLICE, service.namespace(), name),
+                        GlobalServiceObjects.add(
+                                objects, ImportObjectKind.SLICE, service.namespace(), name),
                         service,
                         group,
                         endpoints);
@@ -150,15 +157,15 @@ final class ServiceImportObjects {
     private static void fillSlice(
             ObjectNode slice,
             PlannedServiceImport service,
-            SliceGroup group,
+            EndpointSliceKey group,
             List<Endpoint> endpoints) {
         // CoreDNS builds reverse records from every slice, and needs a Service name for them.
-        ImportObjects.labels(slice)
+        GlobalServiceObjects.labels(slice)
                 .put(
-                        ImportObjects.SERVICE_NAME_LABEL,
+                        GlobalServiceObjects.SERVICE_NAME_LABEL,
                         DerivedServiceNames.clusterSet(service.name()))
                 .put(HEADLESS_LABEL, service.derived() == null ? "" : null)
-                .put(ImportObjects.SLICE_MANAGED_BY_LABEL, ImportKind.MANAGER)
+                .put(GlobalServiceObjects.SLICE_MANAGED_BY_LABEL, ImportObjectKind.MANAGER)
                 .put(IntentKind.MCS_SERVICE_LABEL, service.name())
                 .put(IntentKind.MCS_CLUSTER_LABEL, group.cluster());
         slice.put("addressType", group.family().apiName());
@@ -170,9 +177,11 @@ final class ServiceImportObjects {
             var hostname = service.properties().headless() ? endpoint.hostname() : "";
             var item =
                     items.addObject()
-                            .put("hostname", ImportObjects.orNull(hostname))
-                            .put("nodeName", ImportObjects.orNull(endpoint.location().node()))
-                            .put("zone", ImportObjects.orNull(endpoint.location().zone()));
+                            .put("hostname", GlobalServiceObjects.orNull(hostname))
+                            .put(
+                                    "nodeName",
+                                    GlobalServiceObjects.orNull(endpoint.location().node()))
+                            .put("zone", GlobalServiceObjects.orNull(endpoint.location().zone()));
             putHints(item, service.properties(), endpoint.location());
             item.putArray("addresses").add(endpoint.address().toCanonicalString());
             item.putObject("conditions")
@@ -233,7 +242,7 @@ final class ServiceImportObjects {
 
     /** Removes the labels that attach a desired Service or EndpointSlice to a ServiceImport. */
     static void detach(ObjectNode object) {
-        ImportObjects.labels(object)
+        GlobalServiceObjects.labels(object)
                 .putNull(IntentKind.MCS_SERVICE_LABEL)
                 .putNull(IntentKind.MCS_CLUSTER_LABEL);
     }

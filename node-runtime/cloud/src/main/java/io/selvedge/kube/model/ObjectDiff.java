@@ -89,6 +89,6 @@ final class ObjectDiff {
     private static boolean containsAll(JsonNode existing, ObjectNode desired) {
         var compared = desired.deepCopy();
         compared.findParents(RESOURCES).forEach(parent -> ((ObjectNode) parent).remove(RESOURCES));
-        return DesiredJson.matches(existing, compared, true);
+        return DesiredFieldMerger.matches(existing, compared, true);
     }
 }

@@ -74,7 +74,7 @@ public record OperatorInputs(
      *     that prefix
      * @param allocatedCidrs the pod CIDRs that were allocated to the node from a pool and are not
      *     yet recorded on the Node
-     * @param problem the message of {@link AgentPlacement#problem}; empty if there is no problem
+     * @param problem the message of {@link AgentPodKind#problem}; empty if there is no problem
      * @param newMetricsAddress the value to write to the annotation {@link #METRICS_ADDRESS}; null
      *     if the annotation is up to date
      */

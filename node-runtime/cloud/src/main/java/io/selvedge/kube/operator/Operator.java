@@ -49,8 +49,8 @@ public final class Operator implements ControlLoop.Task {
             Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(1));
 
     private final KubeApiConnectionConfig access;
-    private final ClusterObjects objects;
-    private final Host host;
+    private final OperatorObjectCache objects;
+    private final CloudNode host;
     private Backoff requeues = BACKOFF;
     private @Nullable OperatorInputs known;
 
@@ -58,7 +58,7 @@ public final class Operator implements ControlLoop.Task {
     private @Nullable KubeResourceClient watching;
 
     /** The cloud node on which the operator runs. */
-    public interface Host {
+    public interface CloudNode {
         /** Returns whether this cloud node is the one that currently runs the operator. */
         boolean isLeader();
 
@@ -96,7 +96,7 @@ public final class Operator implements ControlLoop.Task {
         void reportError(@Nullable String error);
     }
 
-    public Operator(KubeApiConnectionConfig access, ClusterObjects objects, Host host) {
+    public Operator(KubeApiConnectionConfig access, OperatorObjectCache objects, CloudNode host) {
         this.access = access;
         this.objects = objects;
         this.host = host;

@@ -4,7 +4,7 @@ package io.selvedge.kube.setup;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.authority.clusterset.ClusterRanges;
+import io.selvedge.authority.clusterset.MemberClusterRanges;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.model.Cidr;
@@ -139,7 +139,7 @@ record FabEdgeClusterSet(boolean isMember, Intent intent, List<ObjectNode> objec
         var earlier =
                 new ArrayList<>(
                         List.of(
-                                new ClusterRanges(
+                                new MemberClusterRanges(
                                         self(), fabric.clusterCidrs(), fabric.serviceCidrs())));
         for (var member : members()) {
             var ranges = ranges(member);
@@ -157,7 +157,7 @@ record FabEdgeClusterSet(boolean isMember, Intent intent, List<ObjectNode> objec
      * Splits {@code spec.cidrs} into pod and Service CIDRs. FabEdge's connector announces its
      * Service CIDRs whole, but its pod CIDRs node by node.
      */
-    private static ClusterRanges ranges(JsonNode cluster) {
+    private static MemberClusterRanges ranges(JsonNode cluster) {
         var pods = cidrs(cluster.at("/spec/cidrs"));
         var services = new TreeSet<Cidr>();
         for (var endpoint : cluster.at("/spec/endpoints")) {
@@ -170,7 +170,7 @@ record FabEdgeClusterSet(boolean isMember, Intent intent, List<ObjectNode> objec
             services.clear();
         }
         pods.removeAll(services);
-        return new ClusterRanges(KubeApiClient.name(cluster), pods, services);
+        return new MemberClusterRanges(KubeApiClient.name(cluster), pods, services);
     }
 
     private static void addExportNotes(JsonNode service, List<String> notes) {

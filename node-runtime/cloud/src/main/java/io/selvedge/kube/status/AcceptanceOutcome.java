@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
-import io.selvedge.intent.AccessRestriction;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.ManifestError;
+import io.selvedge.intent.RejectedChangeRestriction;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -73,14 +73,15 @@ enum AcceptanceOutcome {
                         object.location().file(),
                         good.containsSame(object)
                                 ? PARTLY_ACCEPTED
-                                : ofRejected(object.key(), AccessRestriction.of(object), good));
+                                : ofRejected(
+                                        object.key(), RejectedChangeRestriction.of(object), good));
             }
         }
         return outcomes;
     }
 
     private static AcceptanceOutcome ofRejected(
-            String key, @Nullable AccessRestriction restriction, LastGoodObjects good) {
+            String key, @Nullable RejectedChangeRestriction restriction, LastGoodObjects good) {
         var effective = good.objects().get(key);
         if (effective == null) {
             return NO_EFFECT;
@@ -89,8 +90,8 @@ enum AcceptanceOutcome {
             return SUBSTITUTED;
         }
         return switch (restriction) {
-            case AccessRestriction.Members _ -> PARTLY_ACCEPTED;
-            case AccessRestriction.NodeLabels labels when labels.cloudDenied() -> ISOLATED;
+            case RejectedChangeRestriction.ReducedMembers _ -> PARTLY_ACCEPTED;
+            case RejectedChangeRestriction.NodeLabels labels when labels.cloudDenied() -> ISOLATED;
             case null, default -> LAST_GOOD;
         };
     }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Computes the Accepted condition of Kubernetes objects, which names the parts of an object that
  * are ignored and the parts that are in effect. Has no side effects.
  */
-record AcceptedConditions(ClusterIntent desired) {
+record AcceptedConditions(KubernetesIntent desired) {
     static final StatusCondition ACCEPTED =
             new StatusCondition(Status.TRUE, "Accepted", "the spec is valid and in effect");
 

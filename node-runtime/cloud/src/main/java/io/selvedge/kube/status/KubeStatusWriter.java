@@ -66,7 +66,7 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
     private static final Duration WRITE_INTERVAL = Duration.ofMillis(20);
 
     private final KubeApiConnectionConfig access;
-    private final Nodes nodes;
+    private final NodeHealthSource nodes;
     private final LoopClock clock;
     private final Map<String, ObservedKubeObject> objects = new ConcurrentHashMap<>();
     private final Map<String, ObservedKubeObject> objectsWithoutStatus = new ConcurrentHashMap<>();
@@ -75,7 +75,7 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
     private final StatusDebouncer debouncer = new StatusDebouncer();
     private final Semaphore updates = new Semaphore(0);
     private final Thread thread;
-    private volatile @Nullable ClusterIntent currentIntent;
+    private volatile @Nullable KubernetesIntent currentIntent;
     private volatile @Nullable String lastError;
     private volatile List<Problem> rejections = List.of();
     private volatile List<Problem> nodeWarnings = List.of();
@@ -93,18 +93,19 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
      * @param lastSeen supplies the time at which each node last responded to a probe, by node name
      * @param healthVersion supplies a number that changes when a node reports a change of health
      */
-    public record Nodes(
+    public record NodeHealthSource(
             Function<DiagnosticsRequest, String> diagnostics,
             Supplier<Map<String, Instant>> lastSeen,
             LongSupplier healthVersion) {
-        public Nodes(
+        public NodeHealthSource(
                 Function<DiagnosticsRequest, String> diagnostics,
                 Supplier<Map<String, Instant>> lastSeen) {
             this(diagnostics, lastSeen, () -> 0);
         }
     }
 
-    private KubeStatusWriter(KubeApiConnectionConfig access, Nodes nodes, LoopClock clock) {
+    private KubeStatusWriter(
+            KubeApiConnectionConfig access, NodeHealthSource nodes, LoopClock clock) {
         this.access = access;
         this.nodes = nodes;
         this.clock = clock;
@@ -125,7 +126,7 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
         this.eventThread = Thread.ofVirtual().name("kubernetes-events").unstarted(events.loop());
     }
 
-    private @Nullable ClusterIntent intentIfLeader() {
+    private @Nullable KubernetesIntent intentIfLeader() {
         var intent = currentIntent;
         return intent == null || !leader ? null : intent.withRejections(rejections);
     }
@@ -135,7 +136,7 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
      * leader and an intent is known.
      */
     public static KubeStatusWriter start(
-            KubeApiConnectionConfig access, Nodes nodes, LoopClock clock) {
+            KubeApiConnectionConfig access, NodeHealthSource nodes, LoopClock clock) {
         var status = new KubeStatusWriter(access, nodes, clock);
         status.thread.start();
         status.eventThread.start();
@@ -182,7 +183,7 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
 
     /** Updates the parsed objects of the cluster and the intent that was assembled from them. */
     public void updateIntent(DeclaredObjects.Snapshot declared, IntentResult result) {
-        var now = ClusterIntent.of(declared, result);
+        var now = KubernetesIntent.of(declared, result);
         if (!now.equals(currentIntent)) {
             currentIntent = now;
             updates.release();

@@ -10,7 +10,7 @@ import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Role;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.NodeCheckResult;
-import io.selvedge.node.status.OwnHealth;
+import io.selvedge.node.status.LocalNodeHealth;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param reports the results in the poll, by node name
  */
 record StatusCalculator(
-        ClusterIntent desired,
+        KubernetesIntent desired,
         Set<String> locations,
         @Nullable FabricHealth poll,
         Map<String, NodeCheckResult> reports) {
@@ -57,7 +57,7 @@ record StatusCalculator(
                     "NotPolled",
                     "the nodes cannot be polled for their health at the moment");
 
-    StatusCalculator(ClusterIntent desired, Set<String> locations, @Nullable FabricHealth poll) {
+    StatusCalculator(KubernetesIntent desired, Set<String> locations, @Nullable FabricHealth poll) {
         this(desired, locations, poll, poll == null ? Map.of() : poll.nodesByName());
     }
 
@@ -190,7 +190,7 @@ record StatusCalculator(
         }
         if (report.isCulprit()) {
             var reason =
-                    report.reason() == OwnHealth.Reason.FAULT
+                    report.reason() == LocalNodeHealth.Reason.FAULT
                             ? "NodeFault"
                             : report.healthy() == 0 ? "TunnelsDown" : "TunnelsDegraded";
             return new StatusCondition(Status.FALSE, reason, report.cause());
@@ -277,7 +277,7 @@ record StatusCalculator(
             Predicate<NodeCheckResult> involved =
                     node ->
                             (affected.contains(node.node()) || connectors.contains(node.node()))
-                                    && !(node.reason() == OwnHealth.Reason.FAULT
+                                    && !(node.reason() == LocalNodeHealth.Reason.FAULT
                                             && node.unresponsive().isEmpty());
             return new StatusCondition(
                     Status.FALSE,

@@ -23,7 +23,7 @@ final class WarningEventWriter implements ControlLoop.Task {
 
     private final KubeApiConnectionConfig access;
     private final Map<String, ObservedKubeObject> objects;
-    private final Supplier<@Nullable ClusterIntent> intent;
+    private final Supplier<@Nullable KubernetesIntent> intent;
     private final LoopClock clock;
     private final WarningEventSchedule schedule = new WarningEventSchedule();
 
@@ -38,7 +38,7 @@ final class WarningEventWriter implements ControlLoop.Task {
     WarningEventWriter(
             KubeApiConnectionConfig access,
             Map<String, ObservedKubeObject> objects,
-            Supplier<@Nullable ClusterIntent> intent,
+            Supplier<@Nullable KubernetesIntent> intent,
             LoopClock clock) {
         this.access = access;
         this.objects = objects;

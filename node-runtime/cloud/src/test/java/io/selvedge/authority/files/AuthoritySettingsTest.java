@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.actors.audit.AuditRetention;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.files.AuthorityDirectories.ClusterSource;
+import io.selvedge.authority.files.AuthorityDirectories.KubernetesSource;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.node.settings.NodeSettings;
@@ -68,7 +68,7 @@ class AuthoritySettingsTest {
                                 Path.of("/s"),
                                 Path.of("/r"),
                                 Path.of("/s"),
-                                new ClusterSource(
+                                new KubernetesSource(
                                         new KubeApiConnectionConfig(Path.of("/k")),
                                         EnumSet.allOf(IntentKind.class),
                                         0.1)));
@@ -77,7 +77,7 @@ class AuthoritySettingsTest {
                                         + rest)
                                 .directories())
                 .extracting(AuthorityDirectories::cluster)
-                .extracting(AuthorityDirectories.ClusterSource::kinds)
+                .extracting(AuthorityDirectories.KubernetesSource::kinds)
                 .isEqualTo(EnumSet.complementOf(EnumSet.of(IntentKind.SERVICE_EXPORT)));
         var withoutServices = "selvedge.node.authority.services = off\n";
         var inPod =
@@ -86,7 +86,7 @@ class AuthoritySettingsTest {
         assertThat(inPod)
                 .extracting(AuthorityDirectories::cluster)
                 .isEqualTo(
-                        new ClusterSource(
+                        new KubernetesSource(
                                 new KubeApiConnectionConfig(null),
                                 IntentKind.withoutServices(),
                                 0.1));

@@ -4,10 +4,10 @@ package io.selvedge.intent.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.AccessRestriction;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.RejectedChangeRestriction;
 import io.selvedge.intent.manifest.ManifestReader;
 import java.time.Duration;
 import java.time.Instant;
@@ -88,7 +88,7 @@ class IntentCacheTest {
         assertThat(whole().unconfirmed())
                 .extracting(DeclaredObjects.Rejection::restriction)
                 .hasSize(3)
-                .containsOnly(new AccessRestriction.NodeDeleted());
+                .containsOnly(new RejectedChangeRestriction.NodeDeleted());
 
         confirm(errors().getFirst(), 91);
         assertThat(frozenNodes()).isEmpty();
@@ -398,8 +398,8 @@ class IntentCacheTest {
         assertThat(cache.replayVersion(IntentKind.POLICY)).isEqualTo(100);
         assertThat(cache.acceptedVersion(IntentKind.POLICY)).isZero();
 
-        cache.apply(IntentKind.POLICY, new WatchUpdate.DeletedEarlier("default/a"), now);
-        cache.apply(IntentKind.POLICY, new WatchUpdate.DeletedEarlier("default/c"), now);
+        cache.apply(IntentKind.POLICY, new WatchUpdate.DeletedWhileUnwatched("default/a"), now);
+        cache.apply(IntentKind.POLICY, new WatchUpdate.DeletedWhileUnwatched("default/c"), now);
         assertThat(unconfirmedKeys()).containsExactly("NetworkPolicy default/b");
         assertThat(whole().lacks("NetworkPolicy", "default/c")).isFalse();
 
@@ -511,7 +511,7 @@ class IntentCacheTest {
     void keepsObjectsWhenListPermissionIsDenied() {
         listCluster(10, 1);
         cache.apply(IntentKind.SERVICE, list(11, services(1, 2)), now);
-        cache.apply(IntentKind.SERVICE, new WatchUpdate.Denied(), now);
+        cache.apply(IntentKind.SERVICE, new WatchUpdate.ListDenied(), now);
         assertThat(whole().declarations()).hasSize(2 + 2);
         assertThat(errors())
                 .containsExactly(

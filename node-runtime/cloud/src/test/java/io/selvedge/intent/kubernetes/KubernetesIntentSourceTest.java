@@ -147,8 +147,8 @@ class KubernetesIntentSourceTest {
                 ObjectListener.NONE);
     }
 
-    private ClusterVersionFile version() {
-        return new ClusterVersionFile(directory.resolve("version"));
+    private AcceptedResourceVersionFile version() {
+        return new AcceptedResourceVersionFile(directory.resolve("version"));
     }
 
     @Test

@@ -4,14 +4,14 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.AccessRestriction;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ManifestErrorSummary;
-import io.selvedge.intent.UnknownNodeIndex;
+import io.selvedge.intent.RejectedChangeRestriction;
+import io.selvedge.intent.UnknownReadinessNodeIndex;
 import io.selvedge.intent.directory.ManifestDirectory;
 import io.selvedge.intent.directory.ManifestDirectoryTest;
 import io.selvedge.model.CloudToEdgePolicy;
@@ -251,7 +251,7 @@ class EffectiveIntentBuilderTest {
     }
 
     private static Set<String> unknownNodes(IntentResult result) {
-        return new UnknownNodeIndex().namesIn(((IntentResult.Loaded) result).good());
+        return new UnknownReadinessNodeIndex().namesIn(((IntentResult.Loaded) result).good());
     }
 
     @Test
@@ -263,7 +263,7 @@ class EffectiveIntentBuilderTest {
                 new DeclaredObjects.Rejection(
                         "Node node1",
                         new ManifestError("nodes", 0, 0, "", "were deleted", "confirm"),
-                        new AccessRestriction.NodeDeleted());
+                        new RejectedChangeRestriction.NodeDeleted());
         var files = (DeclaredObjects.Snapshot) new ManifestDirectory(directory).declared();
         effective.update(
                 "intent", new DeclaredObjects.Snapshot(files.declarations(), List.of(unconfirmed)));

@@ -160,7 +160,7 @@ class IntentAssemblyProperties {
         if (reading instanceof IntentResult.Loaded(_, _, var good)) {
             var path = Files.createTempFile("kept", "");
             try {
-                var file = new LastGoodFile(path);
+                var file = new LastGoodObjectsFile(path);
                 file.write(good);
                 assertThat(contents(file.read().objects())).isEqualTo(contents(good));
                 assertThat(file.read().objects().objects().values())

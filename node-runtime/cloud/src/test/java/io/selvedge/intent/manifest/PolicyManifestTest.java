@@ -352,7 +352,7 @@ class PolicyManifestTest {
     @ValueSource(strings = {"Pod", "Namespace"})
     void hugeObjectDoesNotMakeTheStoredObjectsUnreadable(String kind) throws IOException {
         var labels = new TreeMap<String, String>();
-        IntStream.range(0, BoundedParser.NODES_MAX / 2).forEach(i -> labels.put("k" + i, ""));
+        IntStream.range(0, BoundedYamlParser.NODES_MAX / 2).forEach(i -> labels.put("k" + i, ""));
         var object =
                 Map.of(
                         "apiVersion",

@@ -10,13 +10,13 @@ import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.ManifestError;
-import io.selvedge.intent.UnknownNodeIndex;
+import io.selvedge.intent.UnknownReadinessNodeIndex;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.ServiceSpec.Distribution;
 import io.selvedge.model.ServiceSpec.Port;
+import io.selvedge.model.ServiceSpec.TrafficDistribution;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -100,7 +100,7 @@ class ServiceIntentTest {
                                                 new Port("http", "TCP", 80, 8080, 30080),
                                                 new Port("dns", "UDP", 53, 5353, 0))),
                                 60,
-                                Distribution.EVEN,
+                                TrafficDistribution.EVEN,
                                 new TreeSet<>(),
                                 new ServiceSpec.Options(
                                         new TreeMap<>(Map.of("app", "till")),
@@ -126,12 +126,12 @@ class ServiceIntentTest {
                                 "till-b",
                                 "10.244.1.7",
                                 ServiceSpec.PodAttributes.DEFAULT.withCondition(
-                                        ServiceSpec.Condition.UNREADY)),
+                                        ServiceSpec.EndpointCondition.UNREADY)),
                         tuple(
                                 "",
                                 "10.244.2.7",
                                 new ServiceSpec.PodAttributes(
-                                        ServiceSpec.Condition.DRAINING,
+                                        ServiceSpec.EndpointCondition.DRAINING,
                                         "a",
                                         "h",
                                         List.of(),
@@ -213,7 +213,7 @@ class ServiceIntentTest {
                 .map(DeclaredObject::content)
                 .isEqualTo(read.stream().map(DeclaredObject::content).toList());
         assertThat(till(loaded(text)).spec())
-                .returns(Distribution.NEAREST, ServiceSpec::distribution)
+                .returns(TrafficDistribution.NEAREST, ServiceSpec::distribution)
                 .returns(
                         List.of(ServiceSpec.TopologyLevel.SITE, ServiceSpec.TopologyLevel.ALL),
                         spec -> spec.options().topologyLevels());
@@ -307,8 +307,9 @@ class ServiceIntentTest {
         var ready = loaded(node("True"));
         var unknown = loaded(node("Unknown"));
 
-        assertThat(new UnknownNodeIndex().namesIn(ready.good())).isEmpty();
-        assertThat(new UnknownNodeIndex().namesIn(reloaded(unknown).good())).containsExactly("lan");
+        assertThat(new UnknownReadinessNodeIndex().namesIn(ready.good())).isEmpty();
+        assertThat(new UnknownReadinessNodeIndex().namesIn(reloaded(unknown).good()))
+                .containsExactly("lan");
         assertThat(unknown.intent()).isEqualTo(ready.intent());
     }
 

@@ -21,7 +21,7 @@ class YamlLimitsProperties {
 
     @Example
     void limitsNestingDepth() {
-        int atLimit = BoundedParser.DEPTH_MAX;
+        int atLimit = BoundedYamlParser.DEPTH_MAX;
 
         assertThat(error("[".repeat(atLimit) + "]".repeat(atLimit))).contains("must be a mapping");
         assertThat(error("[".repeat(atLimit + 1) + "]".repeat(atLimit + 1)))
@@ -30,7 +30,7 @@ class YamlLimitsProperties {
 
     @Example
     void limitsValueCountIncludingExpandedAliases() {
-        var atLimit = "[" + "a,".repeat(BoundedParser.NODES_MAX - 1) + "]\n";
+        var atLimit = "[" + "a,".repeat(BoundedYamlParser.NODES_MAX - 1) + "]\n";
         var withAliases = "x0: &x0 [" + "a,".repeat(300) + "]\nx1: [" + "*x0,".repeat(700) + "]\n";
 
         assertThat(error(atLimit + "---\n[a]")).contains("must be a mapping");

@@ -17,7 +17,7 @@ class RenewingWatchTest {
     void endsWhenRequestOutlastsGracePeriod() {
         var end = new CompletableFuture<WatcherException>();
         var closed = new AtomicBoolean();
-        RenewingWatch.Opener opener = (_, _, _) -> () -> closed.set(true);
+        RenewingWatch.RequestSender opener = (_, _, _) -> () -> closed.set(true);
         var moment = Duration.ofMillis(1);
 
         try (var _ = new RenewingWatch(opener, 7, moment, moment, (_, _) -> {}, end::complete)) {

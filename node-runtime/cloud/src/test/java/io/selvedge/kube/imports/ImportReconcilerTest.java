@@ -35,15 +35,16 @@ import org.junit.jupiter.api.Test;
 
 class ImportReconcilerTest {
     private static final String NEAREST = DerivedServiceNames.nearest("till");
-    private static final ImportKey SERVICE = new ImportKey(ImportKind.SERVICE, "shop", NEAREST);
-    private static final ImportKey SLICE =
-            new ImportKey(ImportKind.SLICE, "shop", NEAREST + "-v4-0");
-    private static final ImportKey GLOBAL =
-            new ImportKey(ImportKind.GLOBAL_SERVICE, "shop", "till");
+    private static final ImportObjectKey SERVICE =
+            new ImportObjectKey(ImportObjectKind.SERVICE, "shop", NEAREST);
+    private static final ImportObjectKey SLICE =
+            new ImportObjectKey(ImportObjectKind.SLICE, "shop", NEAREST + "-v4-0");
+    private static final ImportObjectKey GLOBAL =
+            new ImportObjectKey(ImportObjectKind.GLOBAL_SERVICE, "shop", "till");
 
     private static final String DERIVED = DerivedServiceNames.clusterSet("till");
-    private static final ImportKey IMPORT =
-            new ImportKey(ImportKind.SERVICE_IMPORT, "shop", "till");
+    private static final ImportObjectKey IMPORT =
+            new ImportObjectKey(ImportObjectKind.SERVICE_IMPORT, "shop", "till");
 
     private final ImportFixture fixture = new ImportFixture();
     private final Map<String, ObjectNode> stored = new TreeMap<>();
@@ -59,7 +60,7 @@ class ImportReconcilerTest {
     }
 
     private void desireTill() {
-        reconciler.desire(TILL, ImportObjects.of(fixture.till()));
+        reconciler.desire(TILL, GlobalServiceObjects.of(fixture.till()));
     }
 
     /** Behaves like an API server without validation, defaults and watches. */
@@ -92,7 +93,7 @@ class ImportReconcilerTest {
 
     private void restart() {
         reconciler = new ImportReconciler();
-        for (var kind : ImportKind.values()) {
+        for (var kind : ImportObjectKind.values()) {
             stored.values().stream()
                     .filter(object -> object.path("kind").asText().equals(kind.kindName()))
                     .forEach(object -> reconciler.observe(kind, object.deepCopy(), false));
@@ -100,7 +101,7 @@ class ImportReconcilerTest {
         reconciler.observeNamespace("shop", true);
     }
 
-    private ObjectNode get(ImportKey key) {
+    private ObjectNode get(ImportObjectKey key) {
         return Objects.requireNonNull(stored.get(key.path()));
     }
 
@@ -110,7 +111,7 @@ class ImportReconcilerTest {
     }
 
     private ObjectNode importedSlice(String suffix) {
-        return get(new ImportKey(ImportKind.SLICE, "shop", DERIVED + suffix));
+        return get(new ImportObjectKey(ImportObjectKind.SLICE, "shop", DERIVED + suffix));
     }
 
     /** Returns an exported Service whose pod has a hostname and a zone. */
@@ -118,7 +119,7 @@ class ImportReconcilerTest {
         var service = till(cluster, 0, 8080);
         var attributes =
                 new ServiceSpec.PodAttributes(
-                        ServiceSpec.Condition.READY,
+                        ServiceSpec.EndpointCondition.READY,
                         "west",
                         "till-0",
                         List.of(),
@@ -212,11 +213,11 @@ class ImportReconcilerTest {
         var objects = ServiceImportObjects.of(fixture.tillImport());
         for (int i = 0; i < count; i++) {
             var namespace = "copy" + i;
-            var copies = new TreeMap<ImportKey, ObjectNode>();
+            var copies = new TreeMap<ImportObjectKey, ObjectNode>();
             objects.forEach((key, object) -> {
                 var copy = object.deepCopy();
                 copy.withObject("/metadata").put("namespace", namespace);
-                copies.put(new ImportKey(key.kind(), namespace, key.name()), copy);
+                copies.put(new ImportObjectKey(key.kind(), namespace, key.name()), copy);
             });
             reconciler.observeNamespace(namespace, true);
             reconciler.desire(namespace, copies);
@@ -297,7 +298,7 @@ class ImportReconcilerTest {
 
     @Test
     void deletesObjectsOfEarlierRunOnlyWhenRecordsAreLoaded() {
-        reconciler.desire("", ImportObjects.of(dnsService()));
+        reconciler.desire("", GlobalServiceObjects.of(dnsService()));
         reconciler.observeNamespace("selvedge", true);
         reconcile();
         restart();
@@ -323,7 +324,7 @@ class ImportReconcilerTest {
 
     @Test
     void formatsIpv6AddressesCanonically() {
-        assertThat(ImportObjects.of(dnsService()).toString()).contains("\"fd00:0:0:1::1\"");
+        assertThat(GlobalServiceObjects.of(dnsService()).toString()).contains("\"fd00:0:0:1::1\"");
     }
 
     @Test
@@ -388,7 +389,7 @@ class ImportReconcilerTest {
                 .putObject("selector")
                 .put("app", "till");
         edited.withObject("/metadata").put("resourceVersion", Long.toString(++version));
-        reconciler.observe(ImportKind.SERVICE, edited, false);
+        reconciler.observe(ImportObjectKind.SERVICE, edited, false);
 
         assertThat(reconcile()).containsExactly("PUT " + SERVICE.path());
         assertThat(get(SERVICE).toString()).contains("10.96.7.7").doesNotContain("selector");
@@ -400,7 +401,7 @@ class ImportReconcilerTest {
         var edited = get(SERVICE).deepCopy();
         edited.withObject("/spec").putArray("ipFamilies").add("IPv6");
         edited.withObject("/metadata").put("resourceVersion", Long.toString(++version));
-        reconciler.observe(ImportKind.SERVICE, edited, false);
+        reconciler.observe(ImportObjectKind.SERVICE, edited, false);
         requests.clear();
         ImportReconciler.Api rejecting =
                 (method, _, _) -> {
@@ -417,7 +418,7 @@ class ImportReconcilerTest {
 
     @Test
     void reportsForbiddenWritesOnlyWhileGlobalServiceExists() {
-        reconciler.desire("", ImportObjects.of(dnsService()));
+        reconciler.desire("", GlobalServiceObjects.of(dnsService()));
         reconciler.observeNamespace("selvedge", true);
         ImportReconciler.Api forbidding =
                 (_, _, _) -> {

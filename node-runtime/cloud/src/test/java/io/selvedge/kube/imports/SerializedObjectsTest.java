@@ -17,9 +17,10 @@ class SerializedObjectsTest {
         var objects = new SerializedObjects();
         long textBytes = 0;
 
-        for (var each : ImportObjects.of(fixture.till()).entrySet()) {
+        for (var each : GlobalServiceObjects.of(fixture.till()).entrySet()) {
             for (int i = 0; i < 20; i++) {
-                var key = new ImportKey(each.getKey().kind(), "shop" + i, each.getKey().name());
+                var key =
+                        new ImportObjectKey(each.getKey().kind(), "shop" + i, each.getKey().name());
                 var object = each.getValue().deepCopy();
                 object.withObject("/metadata").put("namespace", key.namespace());
                 textBytes += object.toString().length();

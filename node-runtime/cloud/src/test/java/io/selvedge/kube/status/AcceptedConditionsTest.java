@@ -53,7 +53,7 @@ class AcceptedConditionsTest {
         var result = IntentAssembler.assemble("kubernetes", fabric.declared(), good);
 
         var condition =
-                new AcceptedConditions(ClusterIntent.of(fabric.declared(), result))
+                new AcceptedConditions(KubernetesIntent.of(fabric.declared(), result))
                         .of(fabric.object("nodes/node2", null), Set.of());
         assertThat(condition.reason()).isEqualTo("Rejected");
         assertThat(condition.message()).endsWith("The last valid version remains in effect.");
@@ -165,12 +165,13 @@ class AcceptedConditionsTest {
                 .rejections();
     }
 
-    private ClusterIntent withRejection(String key, ManifestError error) {
+    private KubernetesIntent withRejection(String key, ManifestError error) {
         var rejection = new DeclaredObjects.Rejection(key, error);
         var declared =
                 new DeclaredObjects.Snapshot(fabric.declared().declarations(), List.of(rejection));
         var good = ((IntentResult.Loaded) fabric.assemble()).good();
-        return ClusterIntent.of(declared, IntentAssembler.assemble("kubernetes", declared, good));
+        return KubernetesIntent.of(
+                declared, IntentAssembler.assemble("kubernetes", declared, good));
     }
 
     private StatusCondition accepted(String path) {

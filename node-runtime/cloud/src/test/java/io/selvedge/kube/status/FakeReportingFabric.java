@@ -13,7 +13,7 @@ import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.NodeCheckResult;
-import io.selvedge.node.status.OwnHealth;
+import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.testing.NodeCheckResults;
 import io.selvedge.paths.PathHealth;
 import java.util.HashMap;
@@ -86,7 +86,7 @@ final class FakeReportingFabric {
                 (_, last) ->
                         last.withHealth(
                                 PathHealth.DEGRADED,
-                                OwnHealth.Reason.valueOf(reason.toUpperCase(Locale.ROOT)),
+                                LocalNodeHealth.Reason.valueOf(reason.toUpperCase(Locale.ROOT)),
                                 cause));
     }
 
@@ -116,8 +116,8 @@ final class FakeReportingFabric {
         return IntentAssembler.assemble("kubernetes", declared(), LastGoodObjects.EMPTY);
     }
 
-    ClusterIntent desired() {
-        return ClusterIntent.of(declared(), assemble());
+    KubernetesIntent desired() {
+        return KubernetesIntent.of(declared(), assemble());
     }
 
     StatusCalculator calculator() {

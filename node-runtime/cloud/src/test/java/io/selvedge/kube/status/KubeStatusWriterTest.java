@@ -49,7 +49,7 @@ class KubeStatusWriterTest {
 
     @BeforeEach
     void startWriter() throws IOException {
-        var nodes = new KubeStatusWriter.Nodes(_ -> "{\"status\":503}", Map::of);
+        var nodes = new KubeStatusWriter.NodeHealthSource(_ -> "{\"status\":503}", Map::of);
         status = KubeStatusWriter.start(access(server.getAddress().getPort()), nodes, clock);
     }
 

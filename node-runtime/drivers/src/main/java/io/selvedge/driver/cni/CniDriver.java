@@ -11,7 +11,7 @@ import io.selvedge.model.Problem;
 import io.selvedge.plan.Conflist;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.OpaqueResource;
+import io.selvedge.plan.UnreadableHostResource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +38,7 @@ public final class CniDriver implements Driver<Conflist> {
      * script has unexpected content. It matches no planned resource, so reconciliation rewrites the
      * files.
      */
-    private static final HostResource ALTERED = new OpaqueResource("conflist altered");
+    private static final HostResource ALTERED = new UnreadableHostResource("conflist altered");
 
     /**
      * Matches the file names that a container runtime loads from the CNI configuration directory.

@@ -3,7 +3,7 @@
 package io.selvedge.driver.cni;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.driver.AttachmentSource;
+import io.selvedge.driver.PodAttachmentSource;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
@@ -160,7 +160,7 @@ record CniScripts(@Nullable Path binDir, Path ipamDir, @Nullable Path source) {
             var text = new String(in.readAllBytes(), StandardCharsets.UTF_8);
             return name.equals(IPAM)
                     ? text.replace("MEMORY", quoted(HostNetworkSettings.NETWORK + ".released"))
-                    : text.replace("DIRECTORY", quoted(AttachmentSource.DIRECTORY));
+                    : text.replace("DIRECTORY", quoted(PodAttachmentSource.DIRECTORY));
         }
     }
 

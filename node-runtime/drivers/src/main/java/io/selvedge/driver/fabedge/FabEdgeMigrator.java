@@ -36,7 +36,7 @@ public record FabEdgeMigrator(CommandRunner host, Path confDir, Path ipamDir, Pa
     private static final int MAX_FILE_BYTES = 16 << 20;
 
     /** The bridge and pod CIDRs from FabEdge's CNI configuration. */
-    public record Attachment(String bridge, SortedSet<Cidr> podCidrs) {}
+    public record BridgeConfig(String bridge, SortedSet<Cidr> podCidrs) {}
 
     /**
      * One of the four iptables rule sets that a host can have: the nft or legacy backend, for IPv4
@@ -72,7 +72,7 @@ public record FabEdgeMigrator(CommandRunner host, Path confDir, Path ipamDir, Pa
         return Files.exists(confDir.resolve(CONFLIST));
     }
 
-    public Attachment attachment() throws IOException {
+    public BridgeConfig attachment() throws IOException {
         var file = (isAdopted() ? backupDir : confDir).resolve(CONFLIST);
         var text = BoundedFileReader.text(file, MAX_FILE_BYTES);
         var bridge =
@@ -84,7 +84,7 @@ public record FabEdgeMigrator(CommandRunner host, Path confDir, Path ipamDir, Pa
                             + " is not a valid FabEdge CNI configuration: the bridge or"
                             + " subnet is missing");
         }
-        return new Attachment(bridge.get(), cidrs);
+        return new BridgeConfig(bridge.get(), cidrs);
     }
 
     /** Returns whether FabEdge has leased this address to a pod. */

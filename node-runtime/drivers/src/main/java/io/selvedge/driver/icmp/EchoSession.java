@@ -5,10 +5,10 @@ package io.selvedge.driver.icmp;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.icmp.IcmpPinger.AdaptiveListener;
-import io.selvedge.driver.icmp.IcmpPinger.Echo;
+import io.selvedge.driver.icmp.IcmpPinger.AdaptiveTimeoutListener;
 import io.selvedge.driver.icmp.IcmpPinger.EchoListener;
-import io.selvedge.driver.icmp.IcmpPinger.Series;
+import io.selvedge.driver.icmp.IcmpPinger.EchoResult;
+import io.selvedge.driver.icmp.IcmpPinger.PingSeries;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.PathEstimator;
 import java.io.IOException;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends one series of echo requests and matches the replies. Except for {@link #stop}, it is used
- * only by the thread of the {@link EchoLoop}. Times are values of {@link System#nanoTime}.
+ * only by the thread of the {@link EchoEventLoop}. Times are values of {@link System#nanoTime}.
  */
 final class EchoSession {
     /** The number of requests that are sent at once. Each delays the next group by 1 ms. */
@@ -36,7 +36,7 @@ final class EchoSession {
     private static final long MAX_WAIT_NANOS = MILLISECONDS.toNanos(PathEstimator.MAX_MILLIS);
 
     private final CommandRunner namespace;
-    private final Series series;
+    private final PingSeries series;
     private final EchoListener listener;
 
     /** The requests without a result, by sequence number. */
@@ -64,7 +64,8 @@ final class EchoSession {
         }
     }
 
-    EchoSession(CommandRunner namespace, Series series, int delayMillis, EchoListener listener) {
+    EchoSession(
+            CommandRunner namespace, PingSeries series, int delayMillis, EchoListener listener) {
         this.namespace = namespace;
         this.series = series;
         this.listener = listener;
@@ -96,7 +97,7 @@ final class EchoSession {
     }
 
     private boolean isListening() {
-        return !stopped || listener instanceof AdaptiveListener;
+        return !stopped || listener instanceof AdaptiveTimeoutListener;
     }
 
     /** Reads replies, reports timeouts and sends the requests that are due. */
@@ -121,7 +122,7 @@ final class EchoSession {
     }
 
     private void expire(PendingEcho request, long now) {
-        if (listener instanceof AdaptiveListener adaptive) {
+        if (listener instanceof AdaptiveTimeoutListener adaptive) {
             long deadline =
                     request.sentAt()
                             + MILLISECONDS.toNanos(adaptive.timeoutMillis(request.target()));
@@ -132,7 +133,7 @@ final class EchoSession {
             overdue.put(request.sequence(), request.until(now + MAX_WAIT_NANOS));
         }
         pending.remove(request.sequence());
-        listener.onEcho(new Echo(request.target(), request.round(), Echo.LOST));
+        listener.onEcho(new EchoResult(request.target(), request.round(), EchoResult.LOST));
     }
 
     private EchoSocket open() throws IOException {
@@ -159,8 +160,8 @@ final class EchoSession {
                 // The queueing time is out of range if the system clock was set meanwhile.
                 long queued = reply.queuedNanos();
                 long nanos = queued > 0 && queued < elapsed ? elapsed - queued : elapsed;
-                var echo = new Echo(request.target(), request.round(), nanos / 1e6);
-                if (late && listener instanceof AdaptiveListener adaptive) {
+                var echo = new EchoResult(request.target(), request.round(), nanos / 1e6);
+                if (late && listener instanceof AdaptiveTimeoutListener adaptive) {
                     adaptive.onLateReply(echo);
                 } else {
                     listener.onEcho(echo);

@@ -70,7 +70,7 @@ final class EchoSocket implements AutoCloseable {
      */
     record EchoReply(IpAddress from, int sequence, long queuedNanos) {}
 
-    EchoSocket(EchoFormat format, boolean v6) throws IOException {
+    EchoSocket(EchoRequestFormat format, boolean v6) throws IOException {
         this.v6 = v6;
         size = ICMP_HEADER_BYTES + format.payloadBytes();
         memory = Arena.ofAuto().allocate(PACKET + size + EXTRA_BYTES, Long.BYTES);

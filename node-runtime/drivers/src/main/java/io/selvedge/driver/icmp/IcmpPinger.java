@@ -32,15 +32,15 @@ public interface IcmpPinger extends Executor {
      *     would exceed 1,000 requests per second.
      * @param timeoutMillis the time after which a request is lost, at most one minute
      */
-    record Series(
-            EchoFormat format,
+    record PingSeries(
+            EchoRequestFormat format,
             List<IpAddress> targets,
             long rounds,
             int periodMillis,
             int timeoutMillis) {
         public static final long ENDLESS = Long.MAX_VALUE;
 
-        public Series {
+        public PingSeries {
             targets = List.copyOf(targets);
             if (targets.isEmpty() || rounds < 1) {
                 throw new IllegalArgumentException("a series needs a target and a round");
@@ -55,7 +55,7 @@ public interface IcmpPinger extends Executor {
      * @param round the number of the round, starting at 0
      * @param millis the round-trip time, or {@link #LOST}
      */
-    record Echo(IpAddress target, long round, double millis) {
+    record EchoResult(IpAddress target, long round, double millis) {
         public static final double LOST = -1;
 
         public boolean isAnswered() {
@@ -66,7 +66,7 @@ public interface IcmpPinger extends Executor {
     /** Receives the results of a series. */
     interface EchoListener {
         /** Called exactly once for each request. */
-        void onEcho(Echo echo);
+        void onEcho(EchoResult echo);
 
         /** Called after the last result, or with the reason why the series could not be sent. */
         void onEnd(@Nullable IOException failure);
@@ -76,7 +76,7 @@ public interface IcmpPinger extends Executor {
      * A listener for paths whose round-trip time is unknown or changes. It also receives the
      * results of the requests that are outstanding when its series is stopped.
      */
-    interface AdaptiveListener extends EchoListener {
+    interface AdaptiveTimeoutListener extends EchoListener {
         /**
          * Returns the current timeout for a target, of at most {@link PathEstimator#MAX_MILLIS}.
          * The timeout of the series is the minimum.
@@ -87,25 +87,25 @@ public interface IcmpPinger extends Executor {
          * Receives the reply to a request that was reported as lost, if it arrives within {@link
          * PathEstimator#MAX_MILLIS} of that report. This may happen after {@link #onEnd}.
          */
-        void onLateReply(Echo echo);
+        void onLateReply(EchoResult echo);
     }
 
     /**
      * Starts a series after a delay, without blocking.
      *
      * @return an action that stops the series. If it runs on the pinger's thread, the listener
-     *     receives no further call, unless it is an {@link AdaptiveListener}.
+     *     receives no further call, unless it is an {@link AdaptiveTimeoutListener}.
      */
-    Runnable start(Series series, int delayMillis, EchoListener listener);
+    Runnable start(PingSeries series, int delayMillis, EchoListener listener);
 
     /** Sends a finite series and waits for its results. Must not run on the pinger's thread. */
-    default List<Echo> send(Series series) throws IOException {
-        var done = new CompletableFuture<List<Echo>>();
-        var echoes = new ArrayList<Echo>();
+    default List<EchoResult> send(PingSeries series) throws IOException {
+        var done = new CompletableFuture<List<EchoResult>>();
+        var echoes = new ArrayList<EchoResult>();
         var listener =
                 new EchoListener() {
                     @Override
-                    public void onEcho(Echo echo) {
+                    public void onEcho(EchoResult echo) {
                         echoes.add(echo);
                     }
 
@@ -137,14 +137,19 @@ public interface IcmpPinger extends Executor {
      * address does not exist.
      */
     default SortedSet<IpAddress> responders(
-            EchoFormat format, Collection<IpAddress> targets, int attempts, int timeoutMillis)
+            EchoRequestFormat format,
+            Collection<IpAddress> targets,
+            int attempts,
+            int timeoutMillis)
             throws InterruptedIOException {
         var unresponsive = new TreeSet<>(targets);
         var responders = new TreeSet<IpAddress>();
         try {
             for (int i = 0; i < attempts && !unresponsive.isEmpty(); i++) {
                 for (var echo :
-                        send(new Series(format, List.copyOf(unresponsive), 1, 0, timeoutMillis))) {
+                        send(
+                                new PingSeries(
+                                        format, List.copyOf(unresponsive), 1, 0, timeoutMillis))) {
                     if (echo.isAnswered()) {
                         unresponsive.remove(echo.target());
                         responders.add(echo.target());

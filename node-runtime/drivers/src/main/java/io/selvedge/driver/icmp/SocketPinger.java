@@ -12,12 +12,13 @@ import io.selvedge.driver.CommandRunner;
  */
 public record SocketPinger(CommandRunner namespace) implements IcmpPinger {
     @Override
-    public Runnable start(Series series, int delayMillis, EchoListener listener) {
-        return EchoLoop.shared().start(new EchoSession(namespace, series, delayMillis, listener));
+    public Runnable start(PingSeries series, int delayMillis, EchoListener listener) {
+        return EchoEventLoop.shared()
+                .start(new EchoSession(namespace, series, delayMillis, listener));
     }
 
     @Override
     public void execute(Runnable task) {
-        EchoLoop.shared().execute(task);
+        EchoEventLoop.shared().execute(task);
     }
 }

@@ -43,7 +43,7 @@ final class ForeignRouteDetector {
         // addresses to its own device, and the kernel adds a route for each IPv6 address.
         var gateways = podCidrs.stream().map(each -> each.gateway().asCidr()).toList();
         var ip = v6 ? "ip -6" : "ip";
-        var jumps = new GotoRoutingRules(rules, v6);
+        var jumps = new ForeignRuleBypassPlanner(rules, v6);
         var byRule =
                 rules.stream()
                         .filter(rule -> !isManaged(rule) && jumps.isReached(rule))

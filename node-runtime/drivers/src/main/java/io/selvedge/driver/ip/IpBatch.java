@@ -140,7 +140,8 @@ record IpBatch(
                 }
                 first.add("link set dev " + name + " alias " + IpDriver.PODS_ALIAS + " up");
             }
-            // These need more than one batch line; see ProbeNamespace and GotoRoutingRules.
+            // These need more than one batch line; see ProbePodNamespace and
+            // ForeignRuleBypassPlanner.
             case IpResource.ProbePod _, IpResource.BypassRule _ -> {}
             case Rule rule -> changeRule("add", rule);
             case Route route -> addRoute(route);

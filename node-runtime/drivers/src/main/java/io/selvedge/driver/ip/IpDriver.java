@@ -55,13 +55,13 @@ public final class IpDriver implements Driver<IpResource> {
     private final CommandRunner commands;
     private final SortedSet<String> sysctls;
     private final SortedSet<String> forwarders;
-    private final ProbeNamespace probe;
+    private final ProbePodNamespace probe;
 
     /** The pod bridges found by the last call to {@link #observe}. */
     private List<IpResource.PodBridge> bridges = List.of();
 
     private List<Map<String, Object>> observedLinks = List.of();
-    private final KernelReadCache<HostListing> listings;
+    private final KernelReadCache<KernelStateListing> listings;
     private final KernelReadCache<Optional<Problem>> foreignRoutes;
 
     /**
@@ -71,7 +71,7 @@ public final class IpDriver implements Driver<IpResource> {
      * @param resources the managed devices, addresses, routes and rules
      * @param kernelRoutes the routes that the kernel has created for addresses
      */
-    private record HostListing(
+    private record KernelStateListing(
             List<Map<String, Object>> links,
             List<IpResource> resources,
             List<Map<String, Object>> kernelRoutes) {}
@@ -97,7 +97,7 @@ public final class IpDriver implements Driver<IpResource> {
             CommandRunner commands,
             SortedSet<String> sysctls,
             SortedSet<String> forwarders,
-            ProbeNamespace probe,
+            ProbePodNamespace probe,
             LongSupplier revision) {
         this.listings = new KernelReadCache<>(revision);
         this.foreignRoutes = new KernelReadCache<>(revision);
@@ -112,7 +112,7 @@ public final class IpDriver implements Driver<IpResource> {
             CommandRunner commands,
             SortedSet<String> sysctls,
             SortedSet<String> forwarders,
-            ProbeNamespace probe) {
+            ProbePodNamespace probe) {
         this(commands, sysctls, forwarders, probe, KernelReadCache.UNMONITORED);
     }
 
@@ -164,7 +164,7 @@ public final class IpDriver implements Driver<IpResource> {
         return found;
     }
 
-    private HostListing listHost() throws IOException {
+    private KernelStateListing listHost() throws IOException {
         var lines = commands.run(LIST_COMMANDS, "ip", "-j", "-d", "-batch", "-").lines().toList();
         var links = IpJsonParser.objects(lines.getFirst());
         var found = new ArrayList<IpResource>();
@@ -176,7 +176,7 @@ public final class IpDriver implements Driver<IpResource> {
         if (IpJsonParser.isIpv6Supported()) {
             IpJsonParser.rules(list("-6", "-d", "rule", "show"), true).forEach(found::add);
         }
-        return new HostListing(links, found, IpJsonParser.objects(lines.get(3)));
+        return new KernelStateListing(links, found, IpJsonParser.objects(lines.get(3)));
     }
 
     @Override
@@ -306,7 +306,8 @@ public final class IpDriver implements Driver<IpResource> {
                 .toList();
     }
 
-    private DeviceFaultDetector deviceFaults(HostListing listing, Map<String, String> values) {
+    private DeviceFaultDetector deviceFaults(
+            KernelStateListing listing, Map<String, String> values) {
         return new DeviceFaultDetector(
                 listing.links(), listing.kernelRoutes(), values, sysctls.contains(FORWARDING_V6));
     }
@@ -396,7 +397,9 @@ public final class IpDriver implements Driver<IpResource> {
                         diff.added(IpResource.BypassRule.class).stream(),
                         diff.removed(IpResource.BypassRule.class).stream());
         if (!lines.isEmpty() || changed.anyMatch(each -> each.to().isV6() == v6)) {
-            batch(new GotoRoutingRules(list(family, "-d", "rule", "show"), v6).lines(), family);
+            batch(
+                    new ForeignRuleBypassPlanner(list(family, "-d", "rule", "show"), v6).lines(),
+                    family);
         }
     }
 
@@ -404,7 +407,7 @@ public final class IpDriver implements Driver<IpResource> {
             throws IOException {
         var added = diff.added(IpResource.ProbePod.class);
         if (!added.isEmpty()) {
-            var veth = ProbeNamespace.VETH_NAME;
+            var veth = ProbePodNamespace.VETH_NAME;
             probe.create(
                     added.getFirst(),
                     links.stream().anyMatch(link -> veth.equals(link.get("ifname"))));

@@ -127,14 +127,15 @@ final class IpJsonParser {
     static Stream<IpResource.ProbePod> probePods(List<Map<String, Object>> links) {
         return links.stream()
                 .filter(link ->
-                        text(link, "ifalias").startsWith(ProbeNamespace.ALIAS_PREFIX)
+                        text(link, "ifalias").startsWith(ProbePodNamespace.ALIAS_PREFIX)
                                 && list(link, "flags").contains("LOWER_UP"))
                 .map(link ->
                         new IpResource.ProbePod(
                                 text(link, "master"),
                                 cidrs(
                                         text(link, "ifalias")
-                                                .substring(ProbeNamespace.ALIAS_PREFIX.length()))));
+                                                .substring(
+                                                        ProbePodNamespace.ALIAS_PREFIX.length()))));
     }
 
     /**
@@ -302,7 +303,7 @@ final class IpJsonParser {
                         .filter(rule ->
                                 table(rule) > 0 || text(rule, "action").equals("unreachable"))
                         .map(rule -> rule(rule, v6)),
-                new GotoRoutingRules(rules, v6).precedences());
+                new ForeignRuleBypassPlanner(rules, v6).precedences());
     }
 
     static boolean isManagedRule(Map<String, Object> rule) {
@@ -334,11 +335,11 @@ final class IpJsonParser {
         var managed =
                 routes.stream()
                         .filter(route -> text(route, "protocol").equals(PROTOCOL))
-                        .map(route -> RouteRank.of(route, v6))
+                        .map(route -> RoutePrecedence.of(route, v6))
                         .toList();
         var foreign = new TreeMap<Cidr, String>();
         for (var route : routes) {
-            var other = RouteRank.of(route, v6);
+            var other = RoutePrecedence.of(route, v6);
             if (!text(route, "protocol").equals(PROTOCOL)
                     && managed.stream().anyMatch(other::precedes)) {
                 var device = text(route, "dev"); // empty for blackhole and multipath routes
@@ -353,16 +354,16 @@ final class IpJsonParser {
      * The attributes by which the kernel selects a route: the longest prefix wins, and the lower
      * metric breaks a tie.
      */
-    private record RouteRank(Cidr to, long metric) {
-        static RouteRank of(Map<String, Object> route, boolean v6) {
-            return new RouteRank(cidr(text(route, "dst"), null, v6), number(route, "metric"));
+    private record RoutePrecedence(Cidr to, long metric) {
+        static RoutePrecedence of(Map<String, Object> route, boolean v6) {
+            return new RoutePrecedence(cidr(text(route, "dst"), null, v6), number(route, "metric"));
         }
 
         /**
          * Returns whether this route takes precedence over another route for some of that route's
          * destinations.
          */
-        boolean precedes(RouteRank other) {
+        boolean precedes(RoutePrecedence other) {
             return other.to.contains(to) && (!other.to.equals(to) || metric < other.metric);
         }
     }

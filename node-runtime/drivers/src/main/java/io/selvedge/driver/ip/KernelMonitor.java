@@ -31,7 +31,7 @@ import org.slf4j.event.Level;
  * drifted: a managed device, address, route, rule or nftables element was removed, forwarding was
  * disabled on a device, or a foreign route appeared in the path routing table.
  *
- * <p>One thread reads the events of rtnetlink ({@link RoutingEvents}) and of nftables ({@link
+ * <p>One thread reads the events of rtnetlink ({@link RoutingEventParser}) and of nftables ({@link
  * NftEvent}). Most events are additions made by this node and are ignored. Notifications are
  * debounced to at most one per second, because listeners resync everything anyway. If events are
  * lost, all listeners are notified. While the sockets cannot be opened, they are notified every 5
@@ -61,8 +61,8 @@ public final class KernelMonitor implements AutoCloseable {
     private static final Set<String> RECONCILED_TABLES =
             Set.of(FILTER_TABLE, FILTER_TABLE + "-hosts");
 
-    private final RoutingEvents routingEvents;
-    private final RoutingEvents.RoutingListener routingListener = new RoutingHandler();
+    private final RoutingEventParser routingEvents;
+    private final RoutingEventParser.RoutingListener routingListener = new RoutingHandler();
     private final NetlinkSubscription routing = new NetlinkSubscription(_ -> true);
     private final NetlinkSubscription nftables =
             new NetlinkSubscription(events -> NftEvent.mentions(events, RECONCILED_TABLES));
@@ -96,7 +96,7 @@ public final class KernelMonitor implements AutoCloseable {
     KernelMonitor(Set<String> devices, Duration minNotifyInterval, Throttle foreignThrottle) {
         this.minNotifyInterval = minNotifyInterval;
         this.foreignThrottle = foreignThrottle;
-        routingEvents = new RoutingEvents(devices);
+        routingEvents = new RoutingEventParser(devices);
         Thread.ofPlatform().daemon().name("kernel-monitor").start(this::supervise);
     }
 
@@ -245,7 +245,7 @@ public final class KernelMonitor implements AutoCloseable {
     private void supervise() {
         for (boolean failed = false; !closed; failed = true) {
             try (var waiting = new Poller();
-                    var routes = Netlink.routingEvents(RoutingEvents.GROUPS);
+                    var routes = Netlink.routingEvents(RoutingEventParser.GROUPS);
                     var tables = new Netlink(Netlink.NFTABLES_GROUP)) {
                 poller = waiting;
                 routing.attach(routes);
@@ -323,7 +323,7 @@ public final class KernelMonitor implements AutoCloseable {
         tableListeners.values().forEach(listener -> listener.accept(0));
     }
 
-    private final class RoutingHandler implements RoutingEvents.RoutingListener {
+    private final class RoutingHandler implements RoutingEventParser.RoutingListener {
         @Override
         public void onChange() {
             countChange();

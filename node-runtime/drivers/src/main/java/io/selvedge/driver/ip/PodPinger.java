@@ -4,7 +4,7 @@ package io.selvedge.driver.ip;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.PortTester;
-import io.selvedge.driver.icmp.EchoFormat;
+import io.selvedge.driver.icmp.EchoRequestFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
 import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.model.IpAddress;
@@ -22,7 +22,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Pings an address from the probe pod, so that the packets take the same path as pod traffic. */
-public record PodPinger(CommandRunner host, ProbeNamespace probe) implements PortTester {
+public record PodPinger(CommandRunner host, ProbePodNamespace probe) implements PortTester {
     private static final int PERIOD_MILLIS = 200;
     private static final int TIMEOUT_MILLIS = 1_000;
 
@@ -37,17 +37,17 @@ public record PodPinger(CommandRunner host, ProbeNamespace probe) implements Por
      */
     public List<Double> send(@Nullable IpAddress source, IpAddress to, int count, int timeoutMillis)
             throws IOException {
-        var format = EchoFormat.of(source, EchoFormat.USUAL_PAYLOAD_BYTES);
+        var format = EchoRequestFormat.of(source, EchoRequestFormat.USUAL_PAYLOAD_BYTES);
         return new SocketPinger(source == null ? probe.inside() : host)
                         .send(
-                                new IcmpPinger.Series(
+                                new IcmpPinger.PingSeries(
                                         format,
                                         List.of(to),
                                         count,
                                         PERIOD_MILLIS,
                                         Math.max(TIMEOUT_MILLIS, timeoutMillis)))
                         .stream()
-                        .sorted(Comparator.comparingLong(IcmpPinger.Echo::round))
+                        .sorted(Comparator.comparingLong(IcmpPinger.EchoResult::round))
                         .map(echo -> Math.round(echo.millis() * 1_000) / 1_000.0)
                         .toList();
     }

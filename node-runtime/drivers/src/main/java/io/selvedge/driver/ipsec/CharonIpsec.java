@@ -102,7 +102,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
             }
         }
         for (String name : vici.call("get-conns").texts("conns")) {
-            if (ConnectionNames.isManaged(name)) {
+            if (IkeConnectionNames.isManaged(name)) {
                 observed.add(new LoadedConnection(name));
             }
         }
@@ -136,7 +136,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
         var esp = charon.esp();
         var rejected = new ArrayList<String>();
         for (var planned : diff.add()) {
-            if (planned.resource() instanceof IpsecResource.OwnKey key) {
+            if (planned.resource() instanceof IpsecResource.LocalPrivateKey key) {
                 attempt(rejected, key.key(), () -> load(key));
             }
         }
@@ -198,7 +198,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
         }
     }
 
-    private void load(IpsecResource.OwnKey key) throws IOException {
+    private void load(IpsecResource.LocalPrivateKey key) throws IOException {
         String id = StrongSwanKeyId.of(key.publicKey());
         var keyPair = keysById.get(id);
         if (keyPair == null) {
@@ -222,7 +222,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     }
 
     private void remove(HostResource resource) throws IOException {
-        if (resource instanceof IpsecResource.OwnKey(var key)) {
+        if (resource instanceof IpsecResource.LocalPrivateKey(var key)) {
             vici.call(
                     "unload-key", ViciMessage.builder().put("id", StrongSwanKeyId.of(key)).build());
         } else if (resource instanceof LoadedConnection(var name) && !skipped.remove(resource)) {

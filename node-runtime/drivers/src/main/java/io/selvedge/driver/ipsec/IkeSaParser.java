@@ -59,12 +59,12 @@ final class IkeSaParser {
         return text.isEmpty() || text.startsWith("%") ? UNKNOWN_ADDRESS : IpAddress.parse(text);
     }
 
-    private static List<IkeSa.Child> children(ViciMessage sa) {
-        var children = new ArrayList<IkeSa.Child>();
+    private static List<IkeSa.ChildSa> children(ViciMessage sa) {
+        var children = new ArrayList<IkeSa.ChildSa>();
         for (var child : sa.section("child-sas").sections().values()) {
             if (INSTALLED_STATES.contains(child.text("state", ""))) {
                 children.add(
-                        new IkeSa.Child(
+                        new IkeSa.ChildSa(
                                 child.number("uniqueid"),
                                 cidrs(child.texts("local-ts")),
                                 cidrs(child.texts("remote-ts")),

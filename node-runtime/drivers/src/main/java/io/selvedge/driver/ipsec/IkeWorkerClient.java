@@ -8,7 +8,7 @@ import io.selvedge.paths.IkeSa;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
-import io.selvedge.plan.OpaqueResource;
+import io.selvedge.plan.UnreadableHostResource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +25,7 @@ public final class IkeWorkerClient implements Driver<IpsecResource> {
      * connections. It is never part of the desired state, so reconciliation tries to remove it,
      * which stops the daemon.
      */
-    private static final HostResource IDLE = new OpaqueResource("idle worker");
+    private static final HostResource IDLE = new UnreadableHostResource("idle worker");
 
     private final CharonDaemon charon;
     private final CharonDaemon lastWorker;

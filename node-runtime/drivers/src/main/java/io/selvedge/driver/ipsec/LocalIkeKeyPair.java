@@ -25,8 +25,8 @@ public record LocalIkeKeyPair(IkeKey publicKey, Bytes privateKey) {
                 publicKey, Bytes.of(SecretFile.read(file, SecretFile.MAX_KEY_BYTES)));
     }
 
-    IpsecResource.OwnKey resource() {
-        return new IpsecResource.OwnKey(publicKey);
+    IpsecResource.LocalPrivateKey resource() {
+        return new IpsecResource.LocalPrivateKey(publicKey);
     }
 
     @Override

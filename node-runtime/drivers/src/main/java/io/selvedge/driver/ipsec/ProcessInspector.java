@@ -68,7 +68,7 @@ record ProcessInspector(long pid) {
      *
      * @param file the fdinfo entry of the open file descriptor
      */
-    record Tun(Path file, String device) {
+    record TunDevice(Path file, String device) {
         /**
          * Returns whether the process still has this TUN device open. The check reads only one
          * file.
@@ -94,13 +94,13 @@ record ProcessInspector(long pid) {
      * Returns the TUN device that the process has open, or null if there is none or the device was
      * deleted.
      */
-    @Nullable Tun tun() throws IOException {
+    @Nullable TunDevice tun() throws IOException {
         for (var file : openFiles()) {
             if (file.target().equals(TUN)) {
                 var info = proc("fdinfo").resolve(file.number());
-                var device = Tun.deviceOf(info);
+                var device = TunDevice.deviceOf(info);
                 if (!device.isEmpty()) {
-                    return new Tun(info, device);
+                    return new TunDevice(info, device);
                 }
             }
         }

@@ -6,7 +6,7 @@ import io.selvedge.jvici.ViciMessage;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.IpsecResource.Selectors;
+import io.selvedge.plan.IpsecResource.TrafficSelectors;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.SortedSet;
@@ -124,10 +124,10 @@ final class ViciLoadConnRequest {
      */
     private static ViciMessage children(
             Connection connection, CharonSettings daemon, EspBackend esp) {
-        var all = new TreeMap<String, Selectors>();
+        var all = new TreeMap<String, TrafficSelectors>();
         all.put(
                 connection.child(),
-                new Selectors(connection.localSelectors(), connection.remoteSelectors()));
+                new TrafficSelectors(connection.localSelectors(), connection.remoteSelectors()));
         if (connection.transit() != null) {
             all.put(connection.transitChild(), connection.transit());
         }
@@ -152,7 +152,7 @@ final class ViciLoadConnRequest {
      * reqids. The peer's address is included because a checksum alone would collide among thousands
      * of peers.
      */
-    private static int reqid(Connection connection, Selectors selectors) {
+    private static int reqid(Connection connection, TrafficSelectors selectors) {
         var reserved = XfrmChildConfig.remoteClusterReqid(connection, selectors.remote());
         if (reserved.isPresent()) {
             return reserved.getAsInt();
@@ -174,7 +174,7 @@ final class ViciLoadConnRequest {
         return kind | ((int) sum.getValue() & REQID_CHECKSUM_MASK) | peer;
     }
 
-    private static ViciMessage.Builder child(Selectors selectors, boolean restarts) {
+    private static ViciMessage.Builder child(TrafficSelectors selectors, boolean restarts) {
         return ViciMessage.builder()
                 .list("local_ts", selectors(selectors.local()))
                 .list("remote_ts", selectors(selectors.remote()))

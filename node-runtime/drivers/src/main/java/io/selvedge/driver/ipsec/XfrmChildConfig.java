@@ -4,7 +4,7 @@ package io.selvedge.driver.ipsec;
 
 import io.selvedge.jvici.ViciMessage;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.plan.IpsecResource.Connection;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -84,10 +84,12 @@ final class XfrmChildConfig {
         if (connection.remoteEdgeReqid() != 0) {
             return OptionalInt.of(connection.remoteEdgeReqid());
         }
-        return remote.size() == 1 && ClusterAdmission.CONTROL_RANGE.contains(remote.first())
+        return remote.size() == 1 && ClusterSetAdmission.CONTROL_RANGE.contains(remote.first())
                 ? OptionalInt.of(
                         REQID_REMOTE_CONNECTOR
-                                | (int) ClusterAdmission.CONTROL_RANGE.index(remote.first().base()))
+                                | (int)
+                                        ClusterSetAdmission.CONTROL_RANGE.index(
+                                                remote.first().base()))
                 : OptionalInt.empty();
     }
 

@@ -36,7 +36,7 @@ public final class LanSocket implements AutoCloseable {
     private final int port;
     private final Set<String> managedDevices;
     private final Map<String, MembershipKey> joined = new HashMap<>();
-    private volatile @Nullable LanCipher cipher;
+    private volatile @Nullable LanAnnouncementCipher cipher;
 
     private LanSocket(DatagramChannel channel, int port, Set<String> managedDevices)
             throws IOException {
@@ -95,7 +95,7 @@ public final class LanSocket implements AutoCloseable {
      * Sets the cipher for all further announcements. Nothing is sent or received until a cipher is
      * set.
      */
-    public void cipher(LanCipher newCipher) {
+    public void cipher(LanAnnouncementCipher newCipher) {
         cipher = newCipher;
     }
 

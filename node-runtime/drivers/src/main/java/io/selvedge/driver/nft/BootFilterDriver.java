@@ -8,9 +8,9 @@ import io.selvedge.file.BoundedFileReader;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.OpaqueResource;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.UnreadableHostResource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +20,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** Reconciles the nftables file that the host loads at boot, before any network or pod is up. */
-public final class BootFilterDriver implements Driver<BootFilter> {
+public final class BootFilterDriver implements Driver<BootPacketFilter> {
     /** The name of the boot filter file in the node's data directory. */
     public static final String FILE = "boot.nft";
 
@@ -32,20 +32,20 @@ public final class BootFilterDriver implements Driver<BootFilter> {
 
     private final Path file;
     private List<PlannedResource<FilterResource>> inputs = List.of();
-    private SortedMap<String, PlannedResource<BootFilter>> desired = new TreeMap<>();
+    private SortedMap<String, PlannedResource<BootPacketFilter>> desired = new TreeMap<>();
 
     public BootFilterDriver(Path dataDir) {
         this.file = dataDir.resolve(FILE);
     }
 
     /**
-     * Returns {@link BootFilter#of(Plan)}. The script is rendered again only if its inputs have
-     * changed, which they do not when peers come and go.
+     * Returns {@link BootPacketFilter#of(Plan)}. The script is rendered again only if its inputs
+     * have changed, which they do not when peers come and go.
      */
-    public SortedMap<String, PlannedResource<BootFilter>> desired(Plan plan) {
-        var latest = BootFilter.inputs(plan);
+    public SortedMap<String, PlannedResource<BootPacketFilter>> desired(Plan plan) {
+        var latest = BootPacketFilter.inputs(plan);
         if (!latest.equals(inputs)) {
-            desired = BootFilter.of(latest);
+            desired = BootPacketFilter.of(latest);
             inputs = latest;
         }
         return desired;
@@ -60,16 +60,16 @@ public final class BootFilterDriver implements Driver<BootFilter> {
     public List<HostResource> observe() throws IOException {
         var installed = new ArrayList<HostResource>();
         if (Files.exists(file)) {
-            var found = new BootFilter(BoundedFileReader.head(file, MAX_FILE_BYTES));
+            var found = new BootPacketFilter(BoundedFileReader.head(file, MAX_FILE_BYTES));
             var planned = desired.firstEntry();
             boolean known = planned != null && planned.getValue().resource().equals(found);
-            installed.add(known ? new OpaqueResource(planned.getKey()) : found);
+            installed.add(known ? new UnreadableHostResource(planned.getKey()) : found);
         }
         return installed;
     }
 
     @Override
-    public void apply(HostResourceDiff<BootFilter> diff) throws IOException {
+    public void apply(HostResourceDiff<BootPacketFilter> diff) throws IOException {
         if (!diff.add().isEmpty()) {
             AtomicFile.write(file, diff.add().getFirst().resource().script());
         } else if (!diff.remove().isEmpty()) {

@@ -42,7 +42,7 @@ final class FilterTable {
         COUNTERS.forEach(table::counter);
         for (boolean v6 : List.of(false, true)) {
             var pair = v6 ? "type ipv6_addr . ipv6_addr" : "type ipv4_addr . ipv4_addr";
-            for (var set : FilterSet.values()) {
+            for (var set : PacketFilterSet.values()) {
                 // Older versions of nft(8) cannot declare the sets of senders, so only the overlay
                 // has them.
                 if (!set.listsSenders() || (rules != null && rules.overlay())) {

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.plan.FilterResource.FixedRules;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucketRate;
@@ -119,7 +119,7 @@ final class FloodProtectionRules {
     /** Converts a rule for fabric addresses into a rule for the connectors of other clusters. */
     private static String betweenControlAddresses(String rule) {
         return NftTable.forFamily(
-                rule.replace("@fabricN", ClusterAdmission.CONTROL_RANGE.toString()), false);
+                rule.replace("@fabricN", ClusterSetAdmission.CONTROL_RANGE.toString()), false);
     }
 
     private static String rule(String set, TokenBucketRate rate) {

@@ -6,8 +6,8 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.OpaqueResource;
 import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.UnreadableHostResource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +39,9 @@ public record HostNatRulesDriver(CommandRunner commands) implements Driver<NodeA
                 var planned = desired.firstEntry();
                 boolean current =
                         planned != null && installed.matches(planned.getValue().resource().table());
-                found.add(new OpaqueResource(current ? planned.getKey() : "unknown host rules"));
+                found.add(
+                        new UnreadableHostResource(
+                                current ? planned.getKey() : "unknown host rules"));
             }
         }
         return found;

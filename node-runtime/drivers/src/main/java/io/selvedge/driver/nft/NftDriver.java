@@ -10,8 +10,8 @@ import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.FilterResource.FixedRules;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.OpaqueResource;
 import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.UnreadableHostResource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NftDriver implements Driver<FilterResource>, DropCounters {
     /** Represents rules or elements that only a rewrite of the table can remove. */
-    static final HostResource UNKNOWN_RULES = new OpaqueResource("unknown filter rules");
+    static final HostResource UNKNOWN_RULES = new UnreadableHostResource("unknown filter rules");
 
     private final CommandRunner commands;
     private final KernelReadCache<InstalledFilter> cache;
@@ -199,7 +199,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
     private static InstalledFilter readFilter(Nftables nftables) throws IOException {
         var filter = new InstalledFilter();
         filter.table = nftables.read(NftTableName.FILTER);
-        for (var set : FilterSet.values()) {
+        for (var set : PacketFilterSet.values()) {
             for (boolean v6 : List.of(false, true)) {
                 for (var element : nftables.elements(NftTableName.FILTER, set.nftName(v6))) {
                     var decoded = NftFilterElement.decode(set, v6, element);

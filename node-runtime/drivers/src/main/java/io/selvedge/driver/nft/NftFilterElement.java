@@ -14,39 +14,42 @@ import org.jspecify.annotations.Nullable;
 /**
  * An element of one of the packet filter's nftables sets, either planned or read from the kernel.
  */
-record NftFilterElement(FilterSet set, CidrTuple tuple) {
+record NftFilterElement(PacketFilterSet set, FilterElementCidrs tuple) {
     /** Returns the set element for a filter resource. The fixed rules have none. */
     static Stream<NftFilterElement> of(FilterResource resource) {
         return switch (resource) {
             case FilterResource.AllowedPair(var source, var destination) ->
-                    of(FilterSet.ALLOWED_PAIRS, source, destination);
-            case FilterResource.OwnPods(var cidr) -> of(FilterSet.OWN_PODS, cidr);
-            case FilterResource.ClusterCidr(var cidr) -> of(FilterSet.CLUSTER, cidr);
-            case FilterResource.FabricCidr(var cidr) -> of(FilterSet.FABRIC, cidr);
-            case FilterResource.Underlay(var cidr) -> of(FilterSet.UNDERLAY, cidr);
-            case FilterResource.CloudPods(var cidr) -> of(FilterSet.CLOUD_PODS, cidr);
-            case FilterResource.OpenEdge(var cidr) -> of(FilterSet.OPEN_EDGES, cidr);
-            case FilterResource.RemoteCidr(var cidr) -> of(FilterSet.REMOTE, cidr);
-            case FilterResource.OverlaySender(var sender, var source) ->
+                    of(PacketFilterSet.ALLOWED_PAIRS, source, destination);
+            case FilterResource.LocalPodCidr(var cidr) -> of(PacketFilterSet.OWN_PODS, cidr);
+            case FilterResource.ClusterCidr(var cidr) -> of(PacketFilterSet.CLUSTER, cidr);
+            case FilterResource.FabricCidr(var cidr) -> of(PacketFilterSet.FABRIC, cidr);
+            case FilterResource.UnderlayPrefix(var cidr) -> of(PacketFilterSet.UNDERLAY, cidr);
+            case FilterResource.CloudPodCidr(var cidr) -> of(PacketFilterSet.CLOUD_PODS, cidr);
+            case FilterResource.CloudReachableEdgeCidr(var cidr) ->
+                    of(PacketFilterSet.OPEN_EDGES, cidr);
+            case FilterResource.RemoteClusterCidr(var cidr) -> of(PacketFilterSet.REMOTE, cidr);
+            case FilterResource.AllowedOverlaySender(var sender, var source) ->
                     of(
-                            source.isV6() ? FilterSet.IP6_SENDERS : FilterSet.IP_SENDERS,
+                            source.isV6()
+                                    ? PacketFilterSet.IP6_SENDERS
+                                    : PacketFilterSet.IP_SENDERS,
                             sender.asCidr(),
                             source);
-            case FilterResource.Lan(var cidr) -> of(FilterSet.LAN, cidr);
-            case FilterResource.ServiceCidr(var cidr) -> of(FilterSet.SERVICES, cidr);
+            case FilterResource.LanPrefix(var cidr) -> of(PacketFilterSet.LAN, cidr);
+            case FilterResource.ServiceCidr(var cidr) -> of(PacketFilterSet.SERVICES, cidr);
             case FilterResource.FixedRules _ -> Stream.of();
         };
     }
 
-    private static Stream<NftFilterElement> of(FilterSet set, Cidr... sides) {
-        return Stream.of(new NftFilterElement(set, CidrTuple.of(sides)));
+    private static Stream<NftFilterElement> of(PacketFilterSet set, Cidr... sides) {
+        return Stream.of(new NftFilterElement(set, FilterElementCidrs.of(sides)));
     }
 
     /**
      * Decodes an element, or returns null if another program has added one that no plan can
      * contain.
      */
-    static @Nullable NftFilterElement decode(FilterSet set, boolean v6, NftElement element) {
+    static @Nullable NftFilterElement decode(PacketFilterSet set, boolean v6, NftElement element) {
         var first = element.key().toArray();
         var last = element.value().toArray();
         if (element.kind() == NftElement.ValueKind.INTERVAL_END) {
@@ -62,7 +65,7 @@ record NftFilterElement(FilterSet set, CidrTuple tuple) {
             }
         }
         int size = v6 ? 16 : 4;
-        int secondSize = set.listsSenders() ? (set == FilterSet.IP6_SENDERS ? 16 : 4) : size;
+        int secondSize = set.listsSenders() ? (set == PacketFilterSet.IP6_SENDERS ? 16 : 4) : size;
         if (first.length != (set.hasPairs() ? size + secondSize : size)
                 || last.length != first.length) {
             return null;
@@ -70,8 +73,8 @@ record NftFilterElement(FilterSet set, CidrTuple tuple) {
         var source = prefix(first, last, 0, size);
         var tuple =
                 set.hasPairs()
-                        ? CidrTuple.of(source, prefix(first, last, size, first.length))
-                        : CidrTuple.of(source);
+                        ? FilterElementCidrs.of(source, prefix(first, last, size, first.length))
+                        : FilterElementCidrs.of(source);
         var decoded = new NftFilterElement(set, tuple);
         var encoded = decoded.encode();
         boolean exact =

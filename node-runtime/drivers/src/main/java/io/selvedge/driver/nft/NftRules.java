@@ -25,8 +25,8 @@ import java.util.stream.Collectors;
 final class NftRules {
 
     private static final Pattern DEVICE_NAME = Pattern.compile("[A-Za-z0-9_.-]{1,15}");
-    private static final List<FilterSet> PROTECTED =
-            List.of(FilterSet.CLUSTER, FilterSet.FABRIC, FilterSet.SERVICES);
+    private static final List<PacketFilterSet> PROTECTED =
+            List.of(PacketFilterSet.CLUSTER, PacketFilterSet.FABRIC, PacketFilterSet.SERVICES);
 
     /** Whether the kernel supports XFRM, which the {@code rt ipsec} match requires. */
     private static final boolean HAS_XFRM =
@@ -169,7 +169,7 @@ final class NftRules {
                 prefixes.forEach(
                         prefix -> line.append("%s %s != %s ".formatted(ipKeyword, side, prefix)));
                 if (fixed.protectsRemoteCidrs()) {
-                    var remote = FilterSet.REMOTE.nftName(ipKeyword.equals("ip6"));
+                    var remote = PacketFilterSet.REMOTE.nftName(ipKeyword.equals("ip6"));
                     line.append("%s %s != @%s ".formatted(ipKeyword, side, remote));
                 }
             }
@@ -359,7 +359,7 @@ final class NftRules {
         lines.add("oifname " + internalDevices + " accept");
         lines.add("IP daddr @lanN accept");
         lines.add("IP daddr @underlayN fib saddr type local accept");
-        for (var set : List.of(FilterSet.CLUSTER, FilterSet.FABRIC)) {
+        for (var set : List.of(PacketFilterSet.CLUSTER, PacketFilterSet.FABRIC)) {
             var match = "IP daddr @" + set.nftName("N");
             lines.add(match + " counter name \"clear_dropped\" drop");
         }

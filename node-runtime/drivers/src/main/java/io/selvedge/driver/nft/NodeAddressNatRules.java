@@ -156,7 +156,7 @@ public record NodeAddressNatRules(NftTable table) implements HostResource {
      * chain runs before those of Services and hostPorts, so that no workload can take the port.
      */
     private static void addApiRelay(
-            HostNat.ApiRelay relay, NftTable.Builder table, List<String> snat) {
+            HostNat.ApiServerRelay relay, NftTable.Builder table, List<String> snat) {
         var dnat = new ArrayList<String>();
         for (var gateway : relay.gateways()) {
             var servers =

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import static io.selvedge.model.ClusterAdmission.CONTROL_RANGE;
+import static io.selvedge.model.ClusterSetAdmission.CONTROL_RANGE;
 import static io.selvedge.plan.HostNetworkSettings.OVERLAY_DEVICE;
 import static io.selvedge.plan.HostNetworkSettings.OVERLAY_PORT;
 
@@ -80,11 +80,11 @@ record OverlayRules(FixedRules fixed) {
             lines.add("jump " + TranslationRules.FORM_CHECK);
         }
         for (boolean v6 : List.of(false, true)) {
-            for (var set : List.of(FilterSet.IP_SENDERS, FilterSet.IP6_SENDERS)) {
+            for (var set : List.of(PacketFilterSet.IP_SENDERS, PacketFilterSet.IP6_SENDERS)) {
                 lines.add(
                         "%s %s @%s accept"
                                 .formatted(
-                                        encapsulates(set == FilterSet.IP6_SENDERS),
+                                        encapsulates(set == PacketFilterSet.IP6_SENDERS),
                                         set.senderKey(v6),
                                         set.nftName(v6)));
             }

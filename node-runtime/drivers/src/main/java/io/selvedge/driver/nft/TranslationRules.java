@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import static io.selvedge.model.ClusterAdmission.CONTROL_RANGE;
+import static io.selvedge.model.ClusterSetAdmission.CONTROL_RANGE;
 import static io.selvedge.plan.HostNetworkSettings.OVERLAY_DEVICE;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.OverlayTranslation;
+import io.selvedge.plan.OverlayAddressTranslation;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,14 +16,14 @@ import java.util.TreeMap;
 
 /**
  * Generates the nftables rules with which a connector translates the prefixes of an {@link
- * OverlayTranslation}; part of {@link NftRules}. The rules keep no state (ADR 14).
+ * OverlayAddressTranslation}; part of {@link NftRules}. The rules keep no state (ADR 14).
  *
  * <p>A packet gets the local form before connection tracking sees it, and the exposed form after
  * routing, all NAT and all filters. Every other rule of the node therefore sees only the local
  * form. The rules never see a fragment, because connection tracking makes the kernel reassemble
  * packets first.
  */
-record TranslationRules(OverlayTranslation translation) {
+record TranslationRules(OverlayAddressTranslation translation) {
     /** The chain that checks the form of an encapsulated packet against its sender. */
     static final String FORM_CHECK = "overlay_check_destination";
 

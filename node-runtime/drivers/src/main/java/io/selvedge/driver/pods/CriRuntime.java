@@ -39,7 +39,7 @@ final class CriRuntime {
         return grpc.socket();
     }
 
-    ProtoFields call(String method, byte[] request) throws IOException {
+    ProtobufFieldReader call(String method, byte[] request) throws IOException {
         return grpc.call(SERVICE + method, request);
     }
 

@@ -83,7 +83,7 @@ public final class HostPodSource implements PodSource {
         for (var socket : kubelets) {
             var withKubeletData =
                     Files.exists(socket)
-                            ? attempt(() -> new KubeletPodEnricher(socket).enrich(running))
+                            ? attempt(() -> new KubeletPodStatusMerger(socket).enrich(running))
                             : null;
             if (withKubeletData != null) {
                 return new Snapshot(source + " and the kubelet", withKubeletData);
@@ -94,17 +94,17 @@ public final class HostPodSource implements PodSource {
 
     /** Returns the IDs of the sandboxes that have an address lease. */
     private Set<String> leaseOwners() throws IOException {
-        return AddressLeases.read(leases).stream()
-                .map(AddressLeases.Lease::sandbox)
+        return HostLocalIpamLeases.read(leases).stream()
+                .map(HostLocalIpamLeases.Lease::sandbox)
                 .filter(id -> !id.isEmpty())
                 .collect(Collectors.toSet());
     }
 
-    private interface Query<T> {
+    private interface SandboxQuery<T> {
         T run() throws IOException;
     }
 
-    private static <T> @Nullable T attempt(Query<T> query) {
+    private static <T> @Nullable T attempt(SandboxQuery<T> query) {
         try {
             return query.run();
         } catch (IOException | DirectoryIteratorException failure) {

@@ -44,7 +44,7 @@ public record RuntimeNetworkStatus(
         return first;
     }
 
-    private static RuntimeNetworkStatus parse(ProtoFields response) throws IOException {
+    private static RuntimeNetworkStatus parse(ProtobufFieldReader response) throws IOException {
         var problem =
                 response.message(1).messages(1).stream()
                         .filter(condition ->

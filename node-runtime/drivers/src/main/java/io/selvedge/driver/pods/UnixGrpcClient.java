@@ -44,7 +44,7 @@ record UnixGrpcClient(Path socket) {
      *
      * @param method the method path, in the form {@code /package.Service/Method}
      */
-    ProtoFields call(String method, byte[] request) throws IOException {
+    ProtobufFieldReader call(String method, byte[] request) throws IOException {
         long deadline = System.nanoTime() + CALL_TIMEOUT.toNanos();
         try (var channel = SocketChannel.open(StandardProtocolFamily.UNIX);
                 var selector = Selector.open()) {
@@ -82,7 +82,7 @@ record UnixGrpcClient(Path socket) {
         }
     }
 
-    private ProtoFields message(byte[] response, String method) throws IOException {
+    private ProtobufFieldReader message(byte[] response, String method) throws IOException {
         if (response.length < MESSAGE_HEADER_SIZE
                 || response[0] != 0
                 || ByteBuffer.wrap(response).getInt(1) != response.length - MESSAGE_HEADER_SIZE) {
@@ -93,7 +93,8 @@ record UnixGrpcClient(Path socket) {
                             + socket
                             + " returned no valid response message");
         }
-        return ProtoFields.of(Arrays.copyOfRange(response, MESSAGE_HEADER_SIZE, response.length));
+        return ProtobufFieldReader.of(
+                Arrays.copyOfRange(response, MESSAGE_HEADER_SIZE, response.length));
     }
 
     private static ByteBuffer encodeRequest(String method, byte[] request) {

@@ -5,8 +5,8 @@ package io.selvedge.driver.icmp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.driver.icmp.IcmpPinger.Echo;
-import io.selvedge.driver.icmp.IcmpPinger.Series;
+import io.selvedge.driver.icmp.IcmpPinger.EchoResult;
+import io.selvedge.driver.icmp.IcmpPinger.PingSeries;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.PathEstimator;
 import java.io.IOException;
@@ -27,7 +27,7 @@ abstract class PingerContract {
     static final IpAddress PEER = IpAddress.parse("192.0.2.2");
     static final IpAddress UNRESPONSIVE = IpAddress.parse("192.0.2.3");
     static final IpAddress MISSING_SOURCE = IpAddress.parse("192.0.2.99");
-    static final EchoFormat EMPTY = EchoFormat.of(OWN, 0);
+    static final EchoRequestFormat EMPTY = EchoRequestFormat.of(OWN, 0);
 
     abstract IcmpPinger pinger();
 
@@ -36,7 +36,7 @@ abstract class PingerContract {
 
     /** Records the calls of a listener. */
     private record Recorder(int timeoutMillis, List<String> calls)
-            implements IcmpPinger.AdaptiveListener {
+            implements IcmpPinger.AdaptiveTimeoutListener {
         Recorder(int timeoutMillis) {
             this(timeoutMillis, new CopyOnWriteArrayList<>());
         }
@@ -47,12 +47,12 @@ abstract class PingerContract {
         }
 
         @Override
-        public void onEcho(Echo echo) {
+        public void onEcho(EchoResult echo) {
             calls.add(echo.isAnswered() ? "reply" : "lost");
         }
 
         @Override
-        public void onLateReply(Echo echo) {
+        public void onLateReply(EchoResult echo) {
             calls.add("late reply");
         }
 
@@ -64,7 +64,7 @@ abstract class PingerContract {
 
     /** Lets 100 ms of the pinger's time pass. */
     private void pause() throws IOException {
-        pinger().send(new Series(EMPTY, List.of(UNRESPONSIVE), 1, 0, 100));
+        pinger().send(new PingSeries(EMPTY, List.of(UNRESPONSIVE), 1, 0, 100));
     }
 
     private void awaitCalls(Recorder listener, String... calls) throws IOException {
@@ -78,7 +78,7 @@ abstract class PingerContract {
     void reportsLateReplyToAdaptiveListenerAfterEnd() throws IOException {
         var release = delayNextReply();
         var listener = new Recorder(0);
-        pinger().start(new Series(EMPTY, List.of(PEER), 1, 0, 10), 0, listener);
+        pinger().start(new PingSeries(EMPTY, List.of(PEER), 1, 0, 10), 0, listener);
         awaitCalls(listener, "lost", "end");
 
         release.run();
@@ -90,7 +90,7 @@ abstract class PingerContract {
     void waitsForAdaptiveTimeoutEvenAfterSeriesIsStopped() throws IOException {
         var release = delayNextReply();
         var listener = new Recorder(PathEstimator.MAX_MILLIS);
-        var stop = pinger().start(new Series(EMPTY, List.of(PEER), 2, 60_000, 10), 0, listener);
+        var stop = pinger().start(new PingSeries(EMPTY, List.of(PEER), 2, 60_000, 10), 0, listener);
         pause();
 
         stop.run();
@@ -110,15 +110,15 @@ abstract class PingerContract {
             String own, String peer, String unresponsive, String unrouted, int bytes)
             throws IOException {
         var targets = List.of(unresponsive, unrouted, peer).stream().map(IpAddress::parse).toList();
-        var format = EchoFormat.of(IpAddress.parse(own), bytes);
+        var format = EchoRequestFormat.of(IpAddress.parse(own), bytes);
 
-        var echoes = pinger().send(new Series(format, targets, 3, 10, 500));
+        var echoes = pinger().send(new PingSeries(format, targets, 3, 10, 500));
 
         for (var target : targets) {
             assertThat(echoes)
                     .filteredOn(echo -> echo.target().equals(target))
                     .allMatch(echo -> echo.isAnswered() == target.equals(targets.getLast()))
-                    .extracting(Echo::round)
+                    .extracting(EchoResult::round)
                     .containsExactlyInAnyOrder(0L, 1L, 2L);
         }
     }
@@ -132,7 +132,8 @@ abstract class PingerContract {
 
     @Test
     void failsWithoutSourceAddress() {
-        var series = new Series(EchoFormat.of(MISSING_SOURCE, 0), List.of(PEER), 1, 0, 100);
+        var series =
+                new PingSeries(EchoRequestFormat.of(MISSING_SOURCE, 0), List.of(PEER), 1, 0, 100);
         assertThatThrownBy(() -> pinger().send(series)).hasMessageContaining("192.0.2.99");
     }
 
@@ -143,7 +144,7 @@ abstract class PingerContract {
         var listener =
                 new IcmpPinger.EchoListener() {
                     @Override
-                    public void onEcho(Echo echo) {
+                    public void onEcho(EchoResult echo) {
                         calls.add("echo");
                         stop.get().run();
                     }
@@ -153,10 +154,10 @@ abstract class PingerContract {
                         calls.add("end");
                     }
                 };
-        var series = new Series(EMPTY, List.of(PEER, PEER, UNRESPONSIVE), 2, 10, 50);
+        var series = new PingSeries(EMPTY, List.of(PEER, PEER, UNRESPONSIVE), 2, 10, 50);
         pinger().execute(() -> stop.set(pinger().start(series, 0, listener)));
 
-        pinger().send(new Series(EMPTY, List.of(UNRESPONSIVE), 2, 100, 200));
+        pinger().send(new PingSeries(EMPTY, List.of(UNRESPONSIVE), 2, 100, 200));
 
         assertThat(calls).containsExactly("echo");
     }

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.driver.icmp.IcmpPinger.Echo;
-import io.selvedge.driver.icmp.IcmpPinger.Series;
+import io.selvedge.driver.icmp.IcmpPinger.EchoResult;
+import io.selvedge.driver.icmp.IcmpPinger.PingSeries;
 import io.selvedge.driver.netlink.Poller;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.IpAddress;
@@ -68,7 +68,7 @@ class SocketPingerNetnsIT extends PingerContract {
         return new SocketPinger(node.commands());
     }
 
-    private boolean responds(EchoFormat format, IpAddress target) throws IOException {
+    private boolean responds(EchoRequestFormat format, IpAddress target) throws IOException {
         return !pinger().responders(format, List.of(target), 1, 500).isEmpty();
     }
 
@@ -90,7 +90,7 @@ class SocketPingerNetnsIT extends PingerContract {
             node.exec("ip address add " + source + newPrefix + " dev eth0");
         }
         filterOnPeer("input", match + " counter");
-        var format = new EchoFormat(IpAddress.parse(source), 0x14, 5, false);
+        var format = new EchoRequestFormat(IpAddress.parse(source), 0x14, 5, false);
 
         assertThat(responds(format, IpAddress.parse(target))).isTrue();
         assertThat(peer.exec("nft list ruleset")).contains("packets 1 ");
@@ -100,9 +100,9 @@ class SocketPingerNetnsIT extends PingerContract {
     @CsvSource({"192.0.2.2, 1472", "2001:db8::2, 1452"})
     void fragmentsOnlyIfAllowed(String address, int largest) throws IOException {
         var target = IpAddress.parse(address);
-        assertThat(responds(new EchoFormat(null, 0, largest, true), target)).isTrue();
-        assertThat(responds(new EchoFormat(null, 0, largest + 1, true), target)).isFalse();
-        assertThat(responds(new EchoFormat(null, 0, largest + 1, false), target)).isTrue();
+        assertThat(responds(new EchoRequestFormat(null, 0, largest, true), target)).isTrue();
+        assertThat(responds(new EchoRequestFormat(null, 0, largest + 1, true), target)).isFalse();
+        assertThat(responds(new EchoRequestFormat(null, 0, largest + 1, false), target)).isTrue();
     }
 
     @ParameterizedTest
@@ -116,7 +116,7 @@ class SocketPingerNetnsIT extends PingerContract {
             })
     void ignoresAlteredReply(String change) throws IOException {
         filterOnPeer("output", "icmp type echo-reply " + change);
-        assertThat(responds(EchoFormat.of(OWN, 8), PEER)).isFalse();
+        assertThat(responds(EchoRequestFormat.of(OWN, 8), PEER)).isFalse();
     }
 
     @Test
@@ -124,8 +124,8 @@ class SocketPingerNetnsIT extends PingerContract {
         peer.exec(
                 "nft -f -",
                 "table ip t { chain c { type filter hook output priority 0; dup to 192.0.2.1; }; }");
-        assertThat(pinger().send(new Series(EMPTY, List.of(PEER), 3, 20, 500)))
-                .extracting(Echo::round)
+        assertThat(pinger().send(new PingSeries(EMPTY, List.of(PEER), 3, 20, 500)))
+                .extracting(EchoResult::round)
                 .containsExactly(0L, 1L, 2L);
     }
 
@@ -133,7 +133,7 @@ class SocketPingerNetnsIT extends PingerContract {
     @CsvSource({"192.0.2.1, 192.0.2.2", "2001:db8::1, 2001:db8::2"})
     void doesNotWakeForOtherIcmpTraffic(String own, String other) throws IOException {
         var target = IpAddress.parse(other);
-        var format = EchoFormat.of(IpAddress.parse(own), 0);
+        var format = EchoRequestFormat.of(IpAddress.parse(own), 0);
         try (var socket = node.commands().call(() -> new EchoSocket(format, target.isV6()));
                 var poller = new Poller()) {
             node.exec("ping -c1 -s0 " + other);
@@ -152,18 +152,21 @@ class SocketPingerNetnsIT extends PingerContract {
         IntStream.range(10, 50).forEach(host -> targets.add(IpAddress.parse("192.0.2." + host)));
         targets.add(PEER);
 
-        var echoes = pinger().send(new Series(EchoFormat.of(OWN, 1_400), targets, 25, 1, 500));
+        var echoes =
+                pinger().send(
+                                new PingSeries(
+                                        EchoRequestFormat.of(OWN, 1_400), targets, 25, 1, 500));
 
-        assertThat(echoes).hasSize(41 * 25).filteredOn(Echo::isAnswered).hasSize(25);
+        assertThat(echoes).hasSize(41 * 25).filteredOn(EchoResult::isAnswered).hasSize(25);
     }
 
     @Test
     void losesNoReplyAndExcludesPauseFromRoundTripTime() throws IOException {
         long pause = 1_500;
-        var series = new Series(EMPTY, List.of(PEER), 2, 100, 100);
+        var series = new PingSeries(EMPTY, List.of(PEER), 2, 100, 100);
         try (var socket = node.commands().call(() -> new EchoSocket(EMPTY, false))) {
             assertThat(socket.receive(1)).as("arrival times are now recorded").isNull();
-            var echoes = new ArrayList<Echo>();
+            var echoes = new ArrayList<EchoResult>();
             var session =
                     new EchoSession(
                             node.commands(),
@@ -171,7 +174,7 @@ class SocketPingerNetnsIT extends PingerContract {
                             0,
                             new IcmpPinger.EchoListener() {
                                 @Override
-                                public void onEcho(Echo echo) {
+                                public void onEcho(EchoResult echo) {
                                     echoes.add(echo);
                                 }
 
@@ -184,7 +187,7 @@ class SocketPingerNetnsIT extends PingerContract {
             }
 
             assertThat(session.releaseIfStopped()).isTrue();
-            assertThat(echoes).hasSize(2).allMatch(Echo::isAnswered);
+            assertThat(echoes).hasSize(2).allMatch(EchoResult::isAnswered);
             assertThat(echoes.getLast().millis()).isLessThan((double) pause);
         }
     }
@@ -203,7 +206,7 @@ class SocketPingerNetnsIT extends PingerContract {
     @Test
     void failsWithoutNamespace() {
         var missing = new SocketPinger(node.commands().inNamespace(Path.of("/run/netns/missing")));
-        assertThatThrownBy(() -> missing.send(new Series(EMPTY, List.of(PEER), 1, 0, 100)))
+        assertThatThrownBy(() -> missing.send(new PingSeries(EMPTY, List.of(PEER), 1, 0, 100)))
                 .hasMessageContaining("/run/netns/missing");
     }
 }

@@ -42,8 +42,8 @@ class IpDriverNetnsIT extends IpContract {
                 probe());
     }
 
-    private ProbeNamespace probe() {
-        return new ProbeNamespace(node.commands(), node.name() + "-probe");
+    private ProbePodNamespace probe() {
+        return new ProbePodNamespace(node.commands(), node.name() + "-probe");
     }
 
     @Override

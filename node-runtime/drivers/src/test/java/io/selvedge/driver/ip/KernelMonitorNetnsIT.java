@@ -110,7 +110,7 @@ class KernelMonitorNetnsIT {
                 new CommandRunner(List.of("sh", "-c", "echo >>$0; exec \"$@\"", starts.toString()))
                         .inNamespace(node.path());
         try (var kernel = startMonitor()) {
-            var probe = new ProbeNamespace(counted, node.name() + "-probe");
+            var probe = new ProbePodNamespace(counted, node.name() + "-probe");
             var sysctls = new TreeSet<>(List.of("net.ipv4.conf.lo.arp_ignore"));
             var ip =
                     new IpDriver(counted, sysctls, new TreeSet<>(), probe, kernel::routingRevision);

@@ -12,10 +12,10 @@ import io.selvedge.jvici.ViciClient;
 import io.selvedge.jvici.ViciMessage;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.IkeSas;
+import io.selvedge.paths.IkeSaQueries;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.IpsecResource.Selectors;
+import io.selvedge.plan.IpsecResource.TrafficSelectors;
 import io.selvedge.testkit.FixtureResetExtension;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -239,7 +239,8 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
         left.initiate(invalid);
         left.initiate(second);
 
-        untilAsserted(() -> assertThat(left.listSas()).filteredOn(IkeSas::isUsable).hasSize(2));
+        untilAsserted(
+                () -> assertThat(left.listSas()).filteredOn(IkeSaQueries::isUsable).hasSize(2));
         apply(left, LEFT_KEY.publicKey());
     }
 
@@ -279,11 +280,12 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
     }
 
     private void assertReconnects() throws IOException {
-        assertThat(left.listSas()).filteredOn(IkeSas::isUsable).hasSize(1);
+        assertThat(left.listSas()).filteredOn(IkeSaQueries::isUsable).hasSize(1);
         left.terminate(left.listSas().getFirst().id());
         untilAsserted(() -> assertThat(left.listSas()).isEmpty());
         left.initiate(leftToRight());
-        untilAsserted(() -> assertThat(left.listSas()).filteredOn(IkeSas::isUsable).hasSize(1));
+        untilAsserted(
+                () -> assertThat(left.listSas()).filteredOn(IkeSaQueries::isUsable).hasSize(1));
     }
 
     @Test
@@ -352,7 +354,7 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
                 var leftCidrs = cidrs("10.50.1.0/24", "100.71.0.1/32");
                 var rightCidrs = cidrs("10.50.2.0/24", "100.71.0.2/32");
                 var thirdCidrs = cidrs("10.50.3.0/24", "100.71.0.3/32");
-                var fromLeft = leftToRight().withTransit(new Selectors(all, rightCidrs));
+                var fromLeft = leftToRight().withTransit(new TrafficSelectors(all, rightCidrs));
                 var fromThird =
                         connection(
                                         "third",
@@ -362,7 +364,7 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
                                         true,
                                         thirdCidrs,
                                         rightCidrs)
-                                .withTransit(new Selectors(all, rightCidrs));
+                                .withTransit(new TrafficSelectors(all, rightCidrs));
                 apply(left, LEFT_KEY.publicKey(), fromLeft);
                 apply(third, thirdKey.publicKey(), fromThird);
                 apply(
@@ -376,7 +378,7 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
                                         false,
                                         rightCidrs,
                                         leftCidrs)
-                                .withTransit(new Selectors(rightCidrs, all)),
+                                .withTransit(new TrafficSelectors(rightCidrs, all)),
                         connection(
                                         "right",
                                         RIGHT_KEY,
@@ -385,7 +387,7 @@ abstract class CharonDaemonContract extends IpsecBackendContract {
                                         false,
                                         rightCidrs,
                                         thirdCidrs)
-                                .withTransit(new Selectors(rightCidrs, all)));
+                                .withTransit(new TrafficSelectors(rightCidrs, all)));
                 route(leftNamespace, "100.71.0.1");
                 route(rightNamespace, "100.71.0.2");
                 route(namespace, "100.71.0.3");

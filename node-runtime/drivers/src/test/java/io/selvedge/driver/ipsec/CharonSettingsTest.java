@@ -46,9 +46,9 @@ class CharonSettingsTest {
 
     @Test
     void recognizesOnlyManagedConnectionNames() {
-        assertThat(ConnectionNames.isManaged("edge1-0123456789abcdef01234567")).isTrue();
-        assertThat(ConnectionNames.isManaged("office")).isFalse();
-        assertThat(ConnectionNames.isManaged("-0123456789abcdef01234567")).isFalse();
-        assertThat(ConnectionNames.isManaged("edge1-0123456789ABCDEF01234567")).isFalse();
+        assertThat(IkeConnectionNames.isManaged("edge1-0123456789abcdef01234567")).isTrue();
+        assertThat(IkeConnectionNames.isManaged("office")).isFalse();
+        assertThat(IkeConnectionNames.isManaged("-0123456789abcdef01234567")).isFalse();
+        assertThat(IkeConnectionNames.isManaged("edge1-0123456789ABCDEF01234567")).isFalse();
     }
 }

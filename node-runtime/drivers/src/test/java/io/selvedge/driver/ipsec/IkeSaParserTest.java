@@ -50,7 +50,7 @@ class IkeSaParserTest {
                                 4500,
                                 Duration.ofSeconds(12),
                                 List.of(
-                                        new IkeSa.Child(
+                                        new IkeSa.ChildSa(
                                                 3,
                                                 cidrs("10.50.1.0/24"),
                                                 cidrs("10.50.2.0/24"),
@@ -107,7 +107,7 @@ class IkeSaParserTest {
 
         assertThat(read(sa).children())
                 .singleElement()
-                .returns(expected == null ? cidrs() : cidrs(expected), IkeSa.Child::local);
+                .returns(expected == null ? cidrs() : cidrs(expected), IkeSa.ChildSa::local);
     }
 
     private static SortedSet<Cidr> cidrs(String... texts) {

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.jvici.ViciMessage;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
@@ -68,7 +68,7 @@ class ViciLoadConnRequestTest {
         for (var esp : List.of(EspBackend.USERSPACE, EspBackend.KERNEL)) {
             var reqids = new TreeSet<String>();
             for (int cluster = 0; cluster < 1_024; cluster++) {
-                var address = ClusterAdmission.CONTROL_RANGE.block(16, cluster).address(10);
+                var address = ClusterSetAdmission.CONTROL_RANGE.block(16, cluster).address(10);
                 var connection =
                         new Connection(
                                 "cloud1@own",

@@ -73,7 +73,7 @@ class CompiledPolicyProperties {
                                     resolver.end(node),
                                     protocol,
                                     port,
-                                    PolicyConnection.Relation.TO_OWN_NODE);
+                                    PolicyConnection.EndRelation.TO_OWN_NODE);
                     assertThat(table.allowsToNode(pod, node, protocol, port))
                             .as("%s", toNode)
                             .isEqualTo(evaluator.allows(toNode));

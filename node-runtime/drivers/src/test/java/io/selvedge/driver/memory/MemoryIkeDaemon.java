@@ -238,7 +238,7 @@ public final class MemoryIkeDaemon {
         var established = sa.established;
         var addresses = sa.connection.remoteAddresses();
         var child =
-                new IkeSa.Child(
+                new IkeSa.ChildSa(
                         sa.id,
                         sa.local,
                         sa.remote,
@@ -250,7 +250,7 @@ public final class MemoryIkeDaemon {
         var transit = sa.connection.transit();
         if (transit != null && sa.transit != 0) {
             children.add(
-                    new IkeSa.Child(sa.transit, transit.local(), transit.remote(), "", "", 0, 0));
+                    new IkeSa.ChildSa(sa.transit, transit.local(), transit.remote(), "", "", 0, 0));
         }
         return new IkeSa(
                 sa.id,

@@ -37,7 +37,7 @@ public final class MemoryIpsec implements IpsecBackend {
     @Override
     public List<HostResource> observe() {
         var observed = new ArrayList<HostResource>();
-        daemon.keys().forEach(key -> observed.add(new IpsecResource.OwnKey(key)));
+        daemon.keys().forEach(key -> observed.add(new IpsecResource.LocalPrivateKey(key)));
         observed.addAll(daemon.connections().values());
         return observed;
     }
@@ -47,7 +47,7 @@ public final class MemoryIpsec implements IpsecBackend {
         var rejected = new ArrayList<String>();
         for (var planned : diff.add()) {
             switch (planned.resource()) {
-                case IpsecResource.OwnKey(var key) -> {
+                case IpsecResource.LocalPrivateKey(var key) -> {
                     if (keys.contains(key)) {
                         daemon.keys().add(key);
                     } else {
@@ -65,7 +65,7 @@ public final class MemoryIpsec implements IpsecBackend {
             }
         }
         for (var removed : diff.remove()) {
-            daemon.keys().removeIf(own -> new IpsecResource.OwnKey(own).equals(removed));
+            daemon.keys().removeIf(own -> new IpsecResource.LocalPrivateKey(own).equals(removed));
             daemon.connections().values().removeIf(connection -> connection.equals(removed));
         }
         if (!rejected.isEmpty()) {

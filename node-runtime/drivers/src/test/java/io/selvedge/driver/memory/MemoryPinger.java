@@ -25,7 +25,7 @@ public final class MemoryPinger implements IcmpPinger {
                     Comparator.comparingLong(TimedTask::at).thenComparingLong(TimedTask::order));
     private final Set<IpAddress> responding = new HashSet<>();
     private final Set<IpAddress> missingSources = new HashSet<>();
-    private final List<Series> opened = new ArrayList<>();
+    private final List<PingSeries> opened = new ArrayList<>();
     private final Map<IpAddress, Integer> roundTrips = new HashMap<>();
     private long now;
     private long order;
@@ -43,7 +43,7 @@ public final class MemoryPinger implements IcmpPinger {
     }
 
     /** Returns the series whose first request has become due. */
-    public List<Series> opened() {
+    public List<PingSeries> opened() {
         return opened;
     }
 
@@ -72,7 +72,7 @@ public final class MemoryPinger implements IcmpPinger {
     }
 
     @Override
-    public Runnable start(Series series, int delayMillis, EchoListener listener) {
+    public Runnable start(PingSeries series, int delayMillis, EchoListener listener) {
         var session = new Session(series, listener);
         after(delayMillis, session::open);
         return () -> session.stopped = true;
@@ -83,12 +83,12 @@ public final class MemoryPinger implements IcmpPinger {
     }
 
     private final class Session {
-        private final Series series;
+        private final PingSeries series;
         private final EchoListener listener;
         private boolean stopped;
         private long results;
 
-        Session(Series series, EchoListener listener) {
+        Session(PingSeries series, EchoListener listener) {
             this.series = series;
             this.listener = listener;
         }
@@ -117,13 +117,13 @@ public final class MemoryPinger implements IcmpPinger {
             var reported = new AtomicBoolean();
             if (responding.contains(target)) {
                 int roundTripMillis = roundTrips.getOrDefault(target, 1);
-                var reply = new Echo(target, round, roundTripMillis);
+                var reply = new EchoResult(target, round, roundTripMillis);
                 after(
                         roundTripMillis,
                         () -> {
                             if (!reported.getAndSet(true)) {
                                 report(reply);
-                            } else if (listener instanceof AdaptiveListener adaptive) {
+                            } else if (listener instanceof AdaptiveTimeoutListener adaptive) {
                                 adaptive.onLateReply(reply);
                             }
                         });
@@ -131,12 +131,12 @@ public final class MemoryPinger implements IcmpPinger {
             long sentAt = now;
             after(
                     series.timeoutMillis(),
-                    () -> expire(new Echo(target, round, Echo.LOST), sentAt, reported));
+                    () -> expire(new EchoResult(target, round, EchoResult.LOST), sentAt, reported));
         }
 
-        void expire(Echo lost, long sentAt, AtomicBoolean reported) {
+        void expire(EchoResult lost, long sentAt, AtomicBoolean reported) {
             long left =
-                    listener instanceof AdaptiveListener adaptive
+                    listener instanceof AdaptiveTimeoutListener adaptive
                             ? sentAt + adaptive.timeoutMillis(lost.target()) - now
                             : 0;
             if (left > 0) {
@@ -146,8 +146,8 @@ public final class MemoryPinger implements IcmpPinger {
             }
         }
 
-        void report(Echo echo) {
-            if (!stopped || listener instanceof AdaptiveListener) {
+        void report(EchoResult echo) {
+            if (!stopped || listener instanceof AdaptiveTimeoutListener) {
                 listener.onEcho(echo);
             }
             if (++results / series.targets().size() == series.rounds()) {
@@ -163,10 +163,10 @@ public final class MemoryPinger implements IcmpPinger {
     }
 
     @Override
-    public List<Echo> send(Series series) throws IOException {
+    public List<EchoResult> send(PingSeries series) throws IOException {
         return new IcmpPinger() {
             @Override
-            public Runnable start(Series started, int delayMillis, EchoListener listener) {
+            public Runnable start(PingSeries started, int delayMillis, EchoListener listener) {
                 var stop = MemoryPinger.this.start(started, delayMillis, listener);
                 advance(started.rounds() * started.periodMillis() + started.timeoutMillis());
                 return stop;

@@ -10,14 +10,14 @@ import io.selvedge.model.TransportProtocol;
 import io.selvedge.plan.policy.PolicyChange;
 import io.selvedge.plan.policy.PolicyResource;
 import io.selvedge.plan.policy.PolicyResource.AddressElement;
+import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
 import io.selvedge.plan.policy.PolicyResource.Chain;
 import io.selvedge.plan.policy.PolicyResource.CidrElement;
+import io.selvedge.plan.policy.PolicyResource.ConnectionSide;
 import io.selvedge.plan.policy.PolicyResource.Hook;
 import io.selvedge.plan.policy.PolicyResource.Match;
-import io.selvedge.plan.policy.PolicyResource.OpenPort;
 import io.selvedge.plan.policy.PolicyResource.PodChain;
 import io.selvedge.plan.policy.PolicyResource.PortElement;
-import io.selvedge.plan.policy.PolicyResource.Side;
 import io.selvedge.plan.policy.PolicyResource.Verdict;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -55,8 +55,8 @@ public final class MemoryPolicyTable implements PolicyTable {
             @Nullable TransportProtocol protocol,
             int port,
             boolean translated) {
-        IpAddress at(Side side) {
-            return side == Side.CLIENT ? client : server;
+        IpAddress at(ConnectionSide side) {
+            return side == ConnectionSide.CLIENT ? client : server;
         }
     }
 
@@ -221,7 +221,8 @@ public final class MemoryPolicyTable implements PolicyTable {
             this.resources = resources;
             for (var resource : resources) {
                 switch (resource) {
-                    case OpenPort(var port, var address, _) -> ports.add(Map.entry(port, address));
+                    case AllowedBridgePort(var port, var address, _) ->
+                            ports.add(Map.entry(port, address));
                     case Chain chain -> chains.put(chain.name(), chain);
                     case PodChain(var address, var hook, var chain) ->
                             assignments.put(Map.entry(address, hook), chain);
@@ -266,7 +267,7 @@ public final class MemoryPolicyTable implements PolicyTable {
                         range.protocol() == protocol
                                 && range.first() <= port
                                 && port <= range.last();
-                case Match.Translated() -> packet.translated();
+                case Match.DestinationTranslated() -> packet.translated();
                 case Match.PortSet(var set) ->
                         protocol != null
                                 && resources.contains(
@@ -286,7 +287,7 @@ public final class MemoryPolicyTable implements PolicyTable {
                             case Match.CidrSet cidrs -> sets.add(cidrs.set());
                             case Match.PortSet ports -> sets.add(ports.set());
                             case Match.Cidrs cidrs -> requireDisjoint(cidrs.cidrs());
-                            case Match.PortRange _, Match.Translated _ -> {}
+                            case Match.PortRange _, Match.DestinationTranslated _ -> {}
                         }
                     }
                 }
@@ -305,7 +306,7 @@ public final class MemoryPolicyTable implements PolicyTable {
                             case AddressElement element -> sets.contains(element.set());
                             case CidrElement element -> sets.contains(element.set());
                             case PortElement element -> sets.contains(element.set());
-                            case OpenPort _ -> true;
+                            case AllowedBridgePort _ -> true;
                         };
                 require(valid, "a key is used twice, or a chain or set is missing", resource);
             }

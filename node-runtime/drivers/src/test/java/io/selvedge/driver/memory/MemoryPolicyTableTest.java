@@ -11,10 +11,10 @@ import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.plan.policy.PolicyChange;
 import io.selvedge.plan.policy.PolicyResource;
 import io.selvedge.plan.policy.PolicyResource.AddressElement;
+import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
 import io.selvedge.plan.policy.PolicyResource.Chain;
 import io.selvedge.plan.policy.PolicyResource.ChainRule;
 import io.selvedge.plan.policy.PolicyResource.Hook;
-import io.selvedge.plan.policy.PolicyResource.OpenPort;
 import io.selvedge.plan.policy.PolicyResource.PodChain;
 import io.selvedge.plan.policy.PolicyResource.Verdict;
 import java.io.IOException;
@@ -36,7 +36,8 @@ class MemoryPolicyTableTest {
                 List.of(
                         new PolicyChange(List.of(DROP), List.of()),
                         new PolicyChange(
-                                List.of(new OpenPort("veth0", POD, Bytes.EMPTY)), List.of()),
+                                List.of(new AllowedBridgePort("veth0", POD, Bytes.EMPTY)),
+                                List.of()),
                         adding(DROP),
                         adding(chain("drop", new Verdict.Accept())),
                         adding(chain("other", new Verdict.Jump("missing"))),

@@ -33,7 +33,7 @@ public final class MemoryServiceTable implements ServiceTable {
     }
 
     @Override
-    public synchronized int sync(ServiceRulesNodeConfig baseConfig, Frontends all)
+    public synchronized int sync(ServiceRulesNodeConfig baseConfig, FrontendSource all)
             throws IOException {
         failIfInjected();
         var desired = new HashMap<ServiceFrontend.MatchKey, List<ServiceFrontend.Backend>>();

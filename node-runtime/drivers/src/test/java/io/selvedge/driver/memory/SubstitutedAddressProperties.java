@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.TransportProtocol;
-import io.selvedge.plan.policy.AddressSubstitutions;
-import io.selvedge.plan.policy.AddressSubstitutions.Relay;
+import io.selvedge.plan.policy.GatewayAddressSubstitutions;
+import io.selvedge.plan.policy.GatewayAddressSubstitutions.RelayedPort;
 import io.selvedge.plan.policy.PodResolver;
 import io.selvedge.plan.policy.PolicyCompiler;
 import io.selvedge.plan.policy.PolicyConnection;
 import io.selvedge.plan.policy.PolicyConnection.End;
-import io.selvedge.plan.policy.PolicyConnection.Relation;
+import io.selvedge.plan.policy.PolicyConnection.EndRelation;
 import io.selvedge.plan.policy.PolicyEvaluator;
 import io.selvedge.plan.policy.RandomPolicyWorld;
 import java.io.IOException;
@@ -44,12 +44,12 @@ class SubstitutedAddressProperties {
         var servers = RandomPolicyWorld.addresses(v6);
         for (int round = 0; round < 3; round++) {
             var real = random.ints(5, 0, servers.size()).mapToObj(servers::get).toList();
-            var api = new Relay(gateways, TCP, 7950, Map.of(real.get(0), 80), false);
-            var dns = new Relay(gateways, TCP, 1054, Map.of(real.get(1), 81), true);
+            var api = new RelayedPort(gateways, TCP, 7950, Map.of(real.get(0), 80), false);
+            var dns = new RelayedPort(gateways, TCP, 1054, Map.of(real.get(1), 81), true);
             var hosts = new TreeMap<IpAddress, Set<IpAddress>>();
             hosts.put(gateway, Set.copyOf(real.subList(2, 4)));
             hosts.put(gateways.getLast(), Set.of(real.get(4)));
-            var substitutions = new AddressSubstitutions(List.of(api, dns), hosts);
+            var substitutions = new GatewayAddressSubstitutions(List.of(api, dns), hosts);
             for (int step = 0; step < 5; step++) {
                 world.mutate();
                 table.change(compiler.update(world.inputs(substitutions)));
@@ -66,7 +66,11 @@ class SubstitutedAddressProperties {
                 var toApi = new PolicyConnection(client, new End(null, real.get(0)), TCP, 80);
                 var toDns =
                         new PolicyConnection(
-                                client, new End(null, real.get(1)), TCP, 81, Relation.TO_OWN_NODE);
+                                client,
+                                new End(null, real.get(1)),
+                                TCP,
+                                81,
+                                EndRelation.TO_OWN_NODE);
                 assertThat(table.allowsTranslated(pod, gateway, TCP, 7950))
                         .as("%s", toApi)
                         .isEqualTo(evaluator.allows(toApi))

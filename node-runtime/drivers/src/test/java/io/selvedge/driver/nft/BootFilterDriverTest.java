@@ -39,7 +39,7 @@ class BootFilterDriverTest {
 
         var withOtherPods = plan(2, Map.of());
         assertThat(driver.desired(withOtherPods))
-                .isEqualTo(BootFilter.of(withOtherPods))
+                .isEqualTo(BootPacketFilter.of(withOtherPods))
                 .isNotEqualTo(first);
     }
 

@@ -228,12 +228,12 @@ class FilterNetnsIT {
 
     @Test
     void policesTunnelOfPersistentFlooderUntilFloodStops() {
-        var policer = new TunnelPolicer(node.commands());
+        var policer = new TunnelRateLimiter(node.commands());
         for (int round = 0; round < 2; round++) {
             assertThat(node.exec("nft list tables"))
                     .doesNotContain(NftTableName.TUNNEL_LIMIT.fullName());
             send("100.71.0.12", "100.71.0.11", 7946, 3_000);
-            policer.check(busyTunnels(round), round * TunnelPolicer.CHECK_INTERVAL_MILLIS);
+            policer.check(busyTunnels(round), round * TunnelRateLimiter.CHECK_INTERVAL_MILLIS);
         }
         assertThat(floodTunnelAndCountDrops("BBBB"))
                 .as("a busy but well-behaved tunnel from the same NAT address")
@@ -242,20 +242,20 @@ class FilterNetnsIT {
         assertThat(floodTunnelAndCountDrops("AAAA"))
                 .isBetween(1L, 3_000L - FloodLimits.POLICED_PACKETS.tokens());
 
-        policer.check(busyTunnels(3), TunnelPolicer.COOLDOWN_MILLIS);
+        policer.check(busyTunnels(3), TunnelRateLimiter.COOLDOWN_MILLIS);
         assertThat(node.exec("nft list tables")).contains(NftTableName.TUNNEL_LIMIT.fullName());
         node.exec("nft flush set inet selvedge gossip4"); // as after some time at the policed rate
         send("100.71.0.12", "100.71.0.11", 7946, 8 * FloodLimits.POLICED_PACKETS.tokens());
-        policer.check(busyTunnels(3), 2 * TunnelPolicer.COOLDOWN_MILLIS);
+        policer.check(busyTunnels(3), 2 * TunnelRateLimiter.COOLDOWN_MILLIS);
         assertThat(node.exec("nft list tables"))
                 .as("the flood continues at the policed rate")
                 .contains(NftTableName.TUNNEL_LIMIT.fullName());
-        policer.check(busyTunnels(4), 4 * TunnelPolicer.COOLDOWN_MILLIS);
+        policer.check(busyTunnels(4), 4 * TunnelRateLimiter.COOLDOWN_MILLIS);
         assertThat(node.exec("nft list tables"))
                 .doesNotContain(NftTableName.TUNNEL_LIMIT.fullName());
 
         policer.throttle(IpAddress.parse("100.71.0.13"));
-        policer.check(busyTunnels(4), 5 * TunnelPolicer.COOLDOWN_MILLIS);
+        policer.check(busyTunnels(4), 5 * TunnelRateLimiter.COOLDOWN_MILLIS);
         assertThat(floodTunnelAndCountDrops("BBBB"))
                 .as("a tunnel that the node agent asked to police")
                 .isPositive();
@@ -263,28 +263,28 @@ class FilterNetnsIT {
 
     @Test
     void policesTunnelOfPingFlooder() throws IOException {
-        var policer = new TunnelPolicer(node.commands());
+        var policer = new TunnelRateLimiter(node.commands());
         var echoes = "fping -q -i0 -p0.1 -t10 -S100.71.0.12 -c%d 100.71.0.11 >/dev/null || true";
         policer.check(busyTunnels(0), 0);
         node.exec("ping -q -f -c 3000 -I 100.71.0.11 100.71.0.12");
         assertThat(dropped("flood_dropped")).as("echo replies are not a flood").isZero();
         peer.exec("bash", echoes.formatted(5_000));
-        policer.check(busyTunnels(1), TunnelPolicer.CHECK_INTERVAL_MILLIS);
+        policer.check(busyTunnels(1), TunnelRateLimiter.CHECK_INTERVAL_MILLIS);
         assertThat(policer.throttledNodes()).containsExactly(IpAddress.parse("100.71.0.12"));
 
         node.exec("nft flush set inet selvedge other_packets4");
         peer.exec("bash", echoes.formatted(10 * FloodLimits.POLICED_PACKETS.tokens()));
-        policer.check(busyTunnels(1), 2 * TunnelPolicer.COOLDOWN_MILLIS);
+        policer.check(busyTunnels(1), 2 * TunnelRateLimiter.COOLDOWN_MILLIS);
         assertThat(policer.throttledNodes()).as("the flood continues").isNotEmpty();
-        policer.check(busyTunnels(1), 4 * TunnelPolicer.COOLDOWN_MILLIS);
+        policer.check(busyTunnels(1), 4 * TunnelRateLimiter.COOLDOWN_MILLIS);
         assertThat(policer.throttledNodes()).isEmpty();
     }
 
-    private static Supplier<Map<IpAddress, List<IkeSa.Child>>> busyTunnels(int round) {
-        Function<String, List<IkeSa.Child>> child =
+    private static Supplier<Map<IpAddress, List<IkeSa.ChildSa>>> busyTunnels(int round) {
+        Function<String, List<IkeSa.ChildSa>> child =
                 spi ->
                         List.of(
-                                new IkeSa.Child(
+                                new IkeSa.ChildSa(
                                         1,
                                         new TreeSet<>(),
                                         new TreeSet<>(),
@@ -423,8 +423,8 @@ class FilterNetnsIT {
                         new FilterResource.ClusterCidr(Cidr.parse("fd44::/48")),
                         new FilterResource.FabricCidr(Cidr.parse("100.71.0.0/16")),
                         new FilterResource.ServiceCidr(Cidr.parse("10.96.0.0/16")),
-                        new FilterResource.OwnPods(Cidr.parse("10.244.1.0/24")),
-                        new FilterResource.OwnPods(Cidr.parse("fd44:0:0:1::/64")),
+                        new FilterResource.LocalPodCidr(Cidr.parse("10.244.1.0/24")),
+                        new FilterResource.LocalPodCidr(Cidr.parse("fd44:0:0:1::/64")),
                         NftContract.pair("10.244.1.0/24", "10.244.1.0/24"),
                         NftContract.pair("fd44:0:0:1::/64", "fd44:0:0:1::/64"),
                         NftContract.pair("fd44:0:0:1::/64", "fd44:0:0:2::/64"),

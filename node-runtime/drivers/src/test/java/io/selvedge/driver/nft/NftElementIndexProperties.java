@@ -47,7 +47,9 @@ class NftElementIndexProperties {
         }
         for (int source = 0; source < 16; source++) {
             for (int destination = 0; destination < 16; destination++) {
-                var packet = CidrTuple.of(address(source).asCidr(), address(destination).asCidr());
+                var packet =
+                        FilterElementCidrs.of(
+                                address(source).asCidr(), address(destination).asCidr());
                 assertThat(matches(installed, packet)).isEqualTo(matches(planned, packet));
             }
         }
@@ -58,7 +60,8 @@ class NftElementIndexProperties {
         for (var pair : planned) {
             var single =
                     new NftFilterElement(
-                            FilterSet.LAN, CidrTuple.of(pair.tuple().sides().getFirst()));
+                            PacketFilterSet.LAN,
+                            FilterElementCidrs.of(pair.tuple().sides().getFirst()));
             for (var element : List.of(pair, single)) {
                 assertThat(NftFilterElement.decode(element.set(), false, element.encode()))
                         .isEqualTo(element);
@@ -89,12 +92,13 @@ class NftElementIndexProperties {
         return Combinators.combine(prefix, prefix)
                 .as((source, destination) ->
                         new NftFilterElement(
-                                FilterSet.ALLOWED_PAIRS, CidrTuple.of(source, destination)))
+                                PacketFilterSet.ALLOWED_PAIRS,
+                                FilterElementCidrs.of(source, destination)))
                 .set()
                 .ofMaxSize(12);
     }
 
-    private static boolean matches(Iterable<NftFilterElement> elements, CidrTuple box) {
+    private static boolean matches(Iterable<NftFilterElement> elements, FilterElementCidrs box) {
         var list = new ArrayList<NftFilterElement>();
         elements.forEach(list::add);
         return list.stream().anyMatch(each -> each.tuple().contains(box));

@@ -9,7 +9,7 @@ public final class CriParsers {
     private CriParsers() {}
 
     public static void read(byte[] response) throws IOException {
-        for (var each : ProtoFields.of(response).messages(1)) {
+        for (var each : ProtobufFieldReader.of(response).messages(1)) {
             each.stringMap(2);
         }
     }

@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
-import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.OutputOption;
+import io.selvedge.cli.support.RemoteClusterTable;
+import io.selvedge.cli.support.SlowCommandNotice;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
-import io.selvedge.cli.support.WaitNotice;
 import io.selvedge.cli.support.WatchOption;
 import io.selvedge.model.EnumNames;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
@@ -52,7 +52,7 @@ public final class DoctorCommand implements Callable<Integer> {
     }
 
     private FabricHealth checks() throws IOException {
-        try (var _ = WaitNotice.start("waiting for the nodes to respond")) {
+        try (var _ = SlowCommandNotice.start("waiting for the nodes to respond")) {
             return api.query(new DiagnosticsRequest.Checks(null), FabricHealth.class);
         }
     }
@@ -78,7 +78,7 @@ public final class DoctorCommand implements Callable<Integer> {
         }
         return "%s%s%d of %d nodes are healthy%s%n"
                 .formatted(
-                        table + new ClusterTable(health.clusters()).table(),
+                        table + new RemoteClusterTable(health.clusters()).table(),
                         Terminal.problems(health.allProblems()),
                         health.nodes().stream()
                                 .filter(node ->

@@ -4,11 +4,11 @@ package io.selvedge.cli.node;
 
 import static io.selvedge.model.EnumNames.lower;
 
-import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.HealthWaitOptions;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.PolicyStatusTable;
+import io.selvedge.cli.support.RemoteClusterTable;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WatchOption;
 import io.selvedge.json.Json;
@@ -104,7 +104,7 @@ final class LocalStatusCommand implements Callable<Integer> {
                             .formatted(addresses.get("used"), addresses.get("free")));
         }
         text.append(PolicyStatusTable.of(Map.of(status.node(), status.networkPolicy())));
-        var clusters = new ClusterTable(status.clusters());
+        var clusters = new RemoteClusterTable(status.clusters());
         text.append(clusters.table()).append(clusters.findings());
         status.faults().values().forEach(fault -> text.append("! %s\n".formatted(fault)));
         return text.toString();

@@ -98,7 +98,7 @@ public final class NodeMain extends CommandGroup {
             boolean builtIn = !extraCommands.names().contains(name);
             root.addSubcommand(builtIn ? createCommand(name) : extraCommands.factory().apply(name));
         }
-        return StandardHelp.of(root, suggestible);
+        return StandardHelpInstaller.of(root, suggestible);
     }
 
     private static Object createCommand(String name) {

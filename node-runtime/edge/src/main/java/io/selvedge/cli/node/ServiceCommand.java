@@ -76,7 +76,7 @@ public final class ServiceCommand implements Callable<Integer> {
      * traffic to a NodePort or external address, because with a Local traffic policy most nodes are
      * expected to have no endpoint for that traffic.
      */
-    private static boolean lacksEndpoint(ServiceReply.Port port) {
+    private static boolean lacksEndpoint(ServiceReply.PortEndpoints port) {
         return Set.of("refused", "kube-proxy").contains(port.rule()) && !port.external();
     }
 

@@ -61,7 +61,7 @@ public final class SupportBundleCommand implements Callable<Integer> {
                             + "|(?<=(?i:password)=)[^&\\s\"]+"
                             + "|(?<=://)[^/@\\s:]+:[^/@\\s]+(?=@)");
 
-    private interface Source {
+    private interface BundleSource {
         String read() throws IOException;
     }
 
@@ -130,9 +130,9 @@ public final class SupportBundleCommand implements Callable<Integer> {
         return SECRET.matcher(text).replaceAll("REDACTED");
     }
 
-    private static SortedMap<String, Source> sources(
+    private static SortedMap<String, BundleSource> sources(
             NodeSettings settings, CommandRunner host, @Nullable Path log) {
-        var sources = new TreeMap<String, Source>();
+        var sources = new TreeMap<String, BundleSource>();
         sources.put("version.txt", VersionCommand::line);
         sources.put(
                 "settings.conf",
@@ -193,7 +193,7 @@ public final class SupportBundleCommand implements Callable<Integer> {
         return sources;
     }
 
-    private static Source outputOf(CommandRunner host, String... command) {
+    private static BundleSource outputOf(CommandRunner host, String... command) {
         return () -> host.run("", command);
     }
 }

@@ -7,12 +7,12 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.cli.support.NamespaceOption;
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.cli.support.WaitNotice;
+import io.selvedge.cli.support.SlowCommandNotice;
 import io.selvedge.json.Json;
 import io.selvedge.node.diagnostics.ConnectionTarget;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.ExplainReply;
-import io.selvedge.node.diagnostics.PolicyCheck;
+import io.selvedge.node.diagnostics.PolicyCheckResult;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -88,15 +88,15 @@ public final class WhyNotCommand implements Callable<Integer> {
 
         var request = new DiagnosticsRequest.Explain(namespace.qualify(from), target(), null);
         ExplainReply answer;
-        try (var _ = WaitNotice.start("waiting for the nodes to respond")) {
+        try (var _ = SlowCommandNotice.start("waiting for the nodes to respond")) {
             answer = api.query(request, ExplainReply.class);
         }
         output.print(
                 spec.commandLine().getOut(),
                 () ->
                         explain
-                                ? PathText.allLinks(withNodeNames(answer))
-                                : PathText.verdict(withNodeNames(answer)),
+                                ? PathCheckFormatter.allLinks(withNodeNames(answer))
+                                : PathCheckFormatter.verdict(withNodeNames(answer)),
                 () -> answer);
         return code(answer).code();
     }
@@ -127,7 +127,7 @@ public final class WhyNotCommand implements Callable<Integer> {
         }
         var policy = answer.policy();
         return answer.isComplete()
-                        && (policy == null || policy.verdict() != PolicyCheck.Outcome.UNKNOWN)
+                        && (policy == null || policy.verdict() != PolicyCheckResult.Outcome.UNKNOWN)
                 ? ExitCode.DONE
                 : ExitCode.UNREACHABLE;
     }

@@ -19,7 +19,7 @@ import picocli.CommandLine.ParameterException;
 public final class DryRunOption {
     @Option(
             names = "--dry-run",
-            preprocessor = KubectlValues.class,
+            preprocessor = ValuePreprocessor.class,
             description = "Show what the command would do, and change nothing.")
     private boolean dryRun;
 
@@ -44,7 +44,7 @@ public final class DryRunOption {
     }
 
     /** Reads a value only after an equals sign, so that the next argument is never consumed. */
-    static final class KubectlValues implements IParameterPreprocessor {
+    static final class ValuePreprocessor implements IParameterPreprocessor {
         @Override
         public boolean preprocess(
                 Stack<String> args, CommandSpec command, ArgSpec option, Map<String, Object> info) {

@@ -53,7 +53,7 @@ public final class HealthWaitOptions {
         }
         var limit = Objects.requireNonNullElse(timeout, DEFAULT_TIMEOUT);
         long start = System.nanoTime();
-        try (var notice = WaitNotice.start("waiting for the health checks")) {
+        try (var notice = SlowCommandNotice.start("waiting for the health checks")) {
             for (var problem = run(check); !problem.isEmpty(); problem = run(check)) {
                 if (Duration.ofNanos(System.nanoTime() - start).compareTo(limit) >= 0) {
                     return new CommandException(

@@ -33,7 +33,7 @@ public final class Terminal {
     private Terminal() {}
 
     /** The patterns for wrapping, which are compiled only if a line is too long. */
-    private static final class Words {
+    private static final class WrapPatterns {
         private static final String PROGRAM = "(?:selvedge|kubectl|helm|systemctl) ";
 
         /** A word with the spaces before it. A suggested command is a single word. */
@@ -44,7 +44,7 @@ public final class Terminal {
 
         static final Pattern MARKER = Pattern.compile(" *(?:[-!] )?");
 
-        private Words() {}
+        private WrapPatterns() {}
     }
 
     /** Returns the number of columns that output may use. */
@@ -83,11 +83,11 @@ public final class Terminal {
     }
 
     private static String wrapLine(String line, int columns) {
-        var marker = Words.MARKER.matcher(line);
+        var marker = WrapPatterns.MARKER.matcher(line);
         int indent = Math.max(2, marker.lookingAt() ? marker.end() : 0);
         var text = new StringBuilder();
         int lineStart = 0;
-        for (var words = Words.WORD.matcher(line); words.find(); ) {
+        for (var words = WrapPatterns.WORD.matcher(line); words.find(); ) {
             int length = text.length() - lineStart;
             if (length > indent && length + words.group().length() > columns) {
                 lineStart = text.append('\n').length();

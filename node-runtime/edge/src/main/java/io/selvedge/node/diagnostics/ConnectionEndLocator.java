@@ -13,7 +13,7 @@ import io.selvedge.node.status.PolicyState;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.plan.policy.PodResolver;
-import io.selvedge.plan.policy.PolicyPod;
+import io.selvedge.plan.policy.PolicyPodAttributes;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -35,10 +35,10 @@ record ConnectionEndLocator(
      * @param pod null unless the end is a pod of this cluster
      * @param addresses empty for a node of another cluster
      */
-    record Located(
+    record LocatedEnd(
             String name,
             @Nullable Subject node,
-            @Nullable PolicyPod pod,
+            @Nullable PolicyPodAttributes pod,
             List<IpAddress> addresses) {}
 
     /** Returns whether the text has the form {@code namespace/name} and is not a node's subject. */
@@ -51,7 +51,7 @@ record ConnectionEndLocator(
      *
      * @throws QueryException if there is no such pod or node, or if the text refers to a Service
      */
-    Located locate(String text) {
+    LocatedEnd locate(String text) {
         var address = ConnectivityExplainer.address(text);
         if (address != null) {
             return at(address);
@@ -60,13 +60,13 @@ record ConnectionEndLocator(
             return pod(text);
         }
         if (nodeResolver.remote(state, text) != null) {
-            return new Located(text, null, null, List.of());
+            return new LocatedEnd(text, null, null, List.of());
         }
         return host(nodeResolver.node(state, text));
     }
 
     /** Returns a client. A host uses its gateway address in tunnels, whichever address names it. */
-    Located client(String text) {
+    LocatedEnd client(String text) {
         var client = locate(text);
         var node =
                 client.pod() == null && client.node() == null && !client.addresses().isEmpty()
@@ -95,7 +95,7 @@ record ConnectionEndLocator(
     }
 
     /** Returns a node with the addresses that it has outside the fabric. */
-    Located underlay(Subject node) {
+    LocatedEnd underlay(Subject node) {
         var grant = DiagnosticsService.grant(state, node);
         var addresses = new ArrayList<>(grant.access().addresses());
         var gateways = host(node).addresses();
@@ -107,13 +107,13 @@ record ConnectionEndLocator(
                 });
         Stream.ofNullable(state.view().endpoint(node))
                 .forEach(endpoint -> addresses.addAll(endpoint.payload().addresses()));
-        return new Located(grant.name(), node, null, addresses);
+        return new LocatedEnd(grant.name(), node, null, addresses);
     }
 
     /**
      * Returns the host to whose gateway address a pod's packets for an address are sent, or null.
      */
-    @Nullable Located translatedHost(Located client, IpAddress address) {
+    @Nullable LocatedEnd translatedHost(LocatedEnd client, IpAddress address) {
         if (client.pod() == null) {
             return null;
         }
@@ -131,7 +131,7 @@ record ConnectionEndLocator(
     }
 
     /** Returns whether a CNI plugin other than Selvedge enforces the policies of a pod. */
-    boolean usesForeignCni(Located pod) {
+    boolean usesForeignCni(LocatedEnd pod) {
         return pod.node() == null
                 ? cloud().cni() != CloudNetwork.Cni.SELVEDGE
                 : cloud().usesForeignCni(DiagnosticsService.grant(state, pod.node()));
@@ -149,9 +149,9 @@ record ConnectionEndLocator(
     }
 
     /** Returns a node with the addresses that it has in the fabric. */
-    Located host(Subject node) {
+    LocatedEnd host(Subject node) {
         var grant = DiagnosticsService.grant(state, node);
-        return new Located(
+        return new LocatedEnd(
                 grant.name(),
                 node,
                 null,
@@ -209,7 +209,7 @@ record ConnectionEndLocator(
      * Returns a backend of a Service, or null if it has no address or if its node is not known
      * here. The address that the pod's node reports takes precedence over the listed address.
      */
-    @Nullable Located backend(String namespace, ServiceSpec.Pod pod) {
+    @Nullable LocatedEnd backend(String namespace, ServiceSpec.Pod pod) {
         var id = namespace + "/" + pod.name();
         var address = pod.address();
         try {
@@ -238,7 +238,7 @@ record ConnectionEndLocator(
         return settings == null ? CloudNetwork.NONE : settings.payload().cloud();
     }
 
-    private Located at(IpAddress address) {
+    private LocatedEnd at(IpAddress address) {
         var text = address.toString();
         var node = ConnectivityExplainer.find(state.view(), text);
         var settings = state.view().settings();
@@ -263,14 +263,14 @@ record ConnectionEndLocator(
         if (foreign && (pod == null || pod.name().isEmpty())) {
             pod =
                     declared(each -> each.addresses().contains(address))
-                            .map(Located::pod)
-                            .orElse(PolicyPod.UNKNOWN);
+                            .map(LocatedEnd::pod)
+                            .orElse(PolicyPodAttributes.UNKNOWN);
         }
-        return new Located(
+        return new LocatedEnd(
                 pod == null || pod.name().isEmpty() ? text : pod.id(), node, pod, List.of(address));
     }
 
-    private Located pod(String id) {
+    private LocatedEnd pod(String id) {
         var addresses = pods.addressesOf(id);
         if (addresses.isEmpty()) {
             addresses = reportedAddresses(id);
@@ -291,9 +291,10 @@ record ConnectionEndLocator(
         var pod =
                 found.pod() != null && found.pod().id().equals(id)
                         ? found.pod()
-                        : declared.map(Located::pod)
-                                .orElseGet(() -> new PolicyPod(parts[0], parts[1], null, null));
-        return new Located(id, found.node(), pod, addresses);
+                        : declared.map(LocatedEnd::pod)
+                                .orElseGet(() ->
+                                        new PolicyPodAttributes(parts[0], parts[1], null, null));
+        return new LocatedEnd(id, found.node(), pod, addresses);
     }
 
     private boolean isAttached(@Nullable Subject node) {
@@ -337,9 +338,9 @@ record ConnectionEndLocator(
     }
 
     /** Searches the intent, which only a node with the authority has, and then the records. */
-    private Optional<Located> declared(Predicate<PodIdentity> matches) {
+    private Optional<LocatedEnd> declared(Predicate<PodIdentity> matches) {
         var intent = statusRegistry.intent();
-        var found = new ArrayList<Located>();
+        var found = new ArrayList<LocatedEnd>();
         if (intent != null) {
             intent.policies()
                     .podsByNode()
@@ -368,8 +369,8 @@ record ConnectionEndLocator(
         return found.stream().findFirst();
     }
 
-    private static Located located(@Nullable Subject node, PodIdentity pod) {
-        return new Located(pod.id(), node, PolicyPod.of(pod), pod.addresses());
+    private static LocatedEnd located(@Nullable Subject node, PodIdentity pod) {
+        return new LocatedEnd(pod.id(), node, PolicyPodAttributes.of(pod), pod.addresses());
     }
 
     private QueryException notFound(String id, boolean declared) {

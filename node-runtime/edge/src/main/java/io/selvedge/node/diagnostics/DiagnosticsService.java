@@ -4,7 +4,7 @@ package io.selvedge.node.diagnostics;
 
 import io.selvedge.driver.PortTester;
 import io.selvedge.explain.ConnectivityExplainer;
-import io.selvedge.explain.GrantDigest;
+import io.selvedge.explain.NodeConfigDigest;
 import io.selvedge.json.Json;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
@@ -131,11 +131,13 @@ public final class DiagnosticsService {
                                 connections.explain(state, from, to, new QueryDeadline(within));
                         case Checks(var within) -> checks(state, new QueryDeadline(within));
                         case Clusters() ->
-                                new ClustersReply(RemoteClusterReport.ofFabric(statusRegistry));
+                                new RemoteClustersReply(
+                                        RemoteClusterReport.ofFabric(statusRegistry));
                         case Convergence() -> convergence(state);
                         case DiagnosticsRequest.Pods() -> pods.list();
                         case DiagnosticsRequest.ServiceImports() ->
-                                ImportDiagnostics.list(statusRegistry.serviceState().inputs());
+                                ServiceImportDiagnostics.list(
+                                        statusRegistry.serviceState().inputs());
                         case Service(var name, var from) -> queryRouter.service(state, name, from);
                         case Resolve(var name, var type, var from) ->
                                 queryRouter.resolve(state, new Lookup(name, type), from);
@@ -229,7 +231,11 @@ public final class DiagnosticsService {
                         remoteNodes.queryAll(
                                 state,
                                 deadline,
-                                node -> check(state, node, GrantDigest.of(state.view(), node))));
+                                node ->
+                                        check(
+                                                state,
+                                                node,
+                                                NodeConfigDigest.of(state.view(), node))));
         deadline.pending()
                 .forEach(name ->
                         results.add(NodeCheckResult.withoutResponse(name, "did not respond")));
@@ -242,7 +248,11 @@ public final class DiagnosticsService {
                 remoteNodes.queryAll(
                         state,
                         new QueryDeadline(null),
-                        node -> check(state, node, GrantDigest.expectedOn(state.view(), node)));
+                        node ->
+                                check(
+                                        state,
+                                        node,
+                                        NodeConfigDigest.expectedOn(state.view(), node)));
         var outdated = new TreeMap<String, String>();
         for (var result : results) {
             if (!result.current()) {

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.explain.ConnectivityExplanation.Check;
+import io.selvedge.explain.ConnectivityExplanation.Requirement;
 import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.model.NetworkPolicy.Direction;
 import java.util.List;
@@ -33,7 +33,7 @@ public record ExplainReply(
     public record FailedCheck(
             String from,
             String to,
-            Check link,
+            Requirement link,
             State state,
             String message,
             List<String> records,
@@ -48,8 +48,8 @@ public record ExplainReply(
             String client,
             String server,
             String port,
-            PolicyCheck.Outcome verdict,
-            List<EndDecision> checks) {}
+            PolicyCheckResult.Outcome verdict,
+            List<ConnectionEndDecision> checks) {}
 
     /**
      * The decision at one end of a connection, by the node that enforces it.
@@ -59,10 +59,10 @@ public record ExplainReply(
      * @param rule the index of the deciding rule
      * @param ageSeconds the time since the policies were published, or null if none were evaluated
      */
-    public record EndDecision(
+    public record ConnectionEndDecision(
             Direction direction,
             String node,
-            PolicyCheck.Outcome state,
+            PolicyCheckResult.Outcome state,
             String message,
             String fix,
             String tier,

@@ -5,7 +5,7 @@ package io.selvedge.node.diagnostics;
 import io.selvedge.json.Json;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
-import io.selvedge.node.status.OwnHealth;
+import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.replication.trust.View;
@@ -56,7 +56,7 @@ public record FabricHealth(
                 settings == null
                         ? List.<String>of()
                         : names(view, settings.payload().connectors().keySet());
-        var culprits = new CulpritFinder(results, Set.copyOf(connectors));
+        var culprits = new FaultyNodeFinder(results, Set.copyOf(connectors));
         var nodes =
                 results.stream()
                         .map(culprits::attribute)
@@ -73,7 +73,7 @@ public record FabricHealth(
         }
         var clusters = RemoteClusterReport.ofFabric(statusRegistry);
         clusters.forEach(cluster -> cluster.toProblem().ifPresent(problems::add));
-        problems.addAll(PolicyFindings.of(statusRegistry, view, results));
+        problems.addAll(PolicyEnforcementGaps.of(statusRegistry, view, results));
         var communities = new LinkedHashMap<String, List<String>>();
         view.communities()
                 .keySet()
@@ -126,7 +126,7 @@ public record FabricHealth(
                                         "the node has not applied the latest records yet; this is normal for a few seconds after a change")
                                 .withCode("outdated"));
             }
-            if (node.reason() == OwnHealth.Reason.TUNNELS) {
+            if (node.reason() == LocalNodeHealth.Reason.TUNNELS) {
                 own.add(Problem.error(node.cause()).withCode(NodeCheckResult.TUNNEL));
             }
             own.addAll(node.problems());

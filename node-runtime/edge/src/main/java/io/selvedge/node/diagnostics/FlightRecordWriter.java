@@ -64,7 +64,7 @@ public final class FlightRecordWriter {
     private final Duration interval;
     private final Set<String> inProgress = ConcurrentHashMap.newKeySet();
 
-    private record Line(Instant at, String node, String message) {}
+    private record EventLine(Instant at, String node, String message) {}
 
     /**
      * Creates a writer that stores its files under the given data directory.
@@ -148,17 +148,18 @@ public final class FlightRecordWriter {
         }
     }
 
-    private static List<Line> lines(String node, String answer) {
+    private static List<EventLine> lines(String node, String answer) {
         var now = Instant.now();
         return answer.lines()
                 .limit(LINES_MAX)
                 .map(line -> line.replaceAll("\\p{Cc}", " ").split(" ", 2))
                 .filter(parts -> parts.length == 2 && parts[0].matches("\\d{1,12}"))
-                .map(parts -> new Line(now.minusMillis(Long.parseLong(parts[0])), node, parts[1]))
+                .map(parts ->
+                        new EventLine(now.minusMillis(Long.parseLong(parts[0])), node, parts[1]))
                 .toList();
     }
 
-    private synchronized void write(Path file, String peer, Instant at, List<Line> peerLines)
+    private synchronized void write(Path file, String peer, Instant at, List<EventLine> peerLines)
             throws IOException {
         var header =
                 ("The tunnel between %s and %s failed at %s. Times are in UTC,"
@@ -175,7 +176,7 @@ public final class FlightRecordWriter {
         var column = "%s  %-" + Math.max(self.length(), peer.length()) + "s  %s%n";
         var text =
                 Stream.concat(lines(self, answer(recorder.of(peer))).stream(), peerLines.stream())
-                        .sorted(Comparator.comparing(Line::at))
+                        .sorted(Comparator.comparing(EventLine::at))
                         .map(line ->
                                 column.formatted(
                                         TIME_FORMAT.format(line.at()), line.node(), line.message()))

@@ -6,18 +6,18 @@ import io.selvedge.explain.PolicyDecisionText;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.Subject;
-import io.selvedge.node.diagnostics.PolicyCheck.Outcome;
+import io.selvedge.node.diagnostics.PolicyCheckResult.Outcome;
 import io.selvedge.node.status.PolicyState;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
+import io.selvedge.plan.policy.EquivalentPortRange;
 import io.selvedge.plan.policy.PodResolver;
 import io.selvedge.plan.policy.PolicyConnection;
 import io.selvedge.plan.policy.PolicyConnection.End;
-import io.selvedge.plan.policy.PolicyConnection.Relation;
+import io.selvedge.plan.policy.PolicyConnection.EndRelation;
 import io.selvedge.plan.policy.PolicyDecision;
 import io.selvedge.plan.policy.PolicyEvaluator;
 import io.selvedge.plan.policy.PolicyInputs;
-import io.selvedge.plan.policy.PolicyPod;
-import io.selvedge.plan.policy.PortSpan;
+import io.selvedge.plan.policy.PolicyPodAttributes;
 import io.selvedge.plan.service.RunningPod;
 import io.selvedge.replication.trust.View;
 import java.time.Instant;
@@ -69,7 +69,7 @@ final class LocalPolicyExplainer {
     }
 
     /** Returns what this node does with a connection of one of its own pods. */
-    PolicyCheck explain(PeerRequest.Policy request) {
+    PolicyCheckResult explain(PeerRequest.Policy request) {
         var decided =
                 evaluate(
                         request,
@@ -93,7 +93,7 @@ final class LocalPolicyExplainer {
             case ENFORCING ->
                     attachment.isPresent()
                             ? decided
-                            : new PolicyCheck(
+                            : new PolicyCheckResult(
                                     Outcome.CLOSED,
                                     "the node has no open bridge port for the address "
                                             + request.pod(),
@@ -104,9 +104,9 @@ final class LocalPolicyExplainer {
                             mode.description() + ", so earlier rules may be in effect",
                             "run 'selvedge doctor' to see the cause");
             case WAITING -> decided.asExpected(Outcome.UNENFORCED, mode.description(), WAITING_FIX);
-            case CLOSED -> new PolicyCheck(Outcome.CLOSED, mode.description(), WAITING_FIX);
+            case CLOSED -> new PolicyCheckResult(Outcome.CLOSED, mode.description(), WAITING_FIX);
             case DISABLED ->
-                    new PolicyCheck(
+                    new PolicyCheckResult(
                             Outcome.UNENFORCED,
                             mode.description(),
                             "set spec.networkPolicy.enabled to true in the Fabric");
@@ -119,25 +119,26 @@ final class LocalPolicyExplainer {
      *
      * @param node the node of the pod whose policies apply, or null if it is unknown
      */
-    PolicyCheck evaluate(
+    PolicyCheckResult evaluate(
             PeerRequest.Policy request, @Nullable Subject node, End client, End server) {
         var snapshot = policyState.policies().snapshot();
         if (snapshot == null || !snapshot.enabled()) {
-            return new PolicyCheck(Outcome.UNKNOWN, "the network policies are not known here", "");
+            return new PolicyCheckResult(
+                    Outcome.UNKNOWN, "the network policies are not known here", "");
         }
         var direction = request.direction();
         var own = direction == Direction.EGRESS ? client : server;
-        var pod = Objects.requireNonNullElse(own.pod(), PolicyPod.UNKNOWN);
+        var pod = Objects.requireNonNullElse(own.pod(), PolicyPodAttributes.UNKNOWN);
         var evaluator = PolicyEvaluator.of(snapshot).restrictedTo(pod, direction);
         var serverPorts = server.pod() == null ? null : server.pod().ports();
         var spans =
                 request.port() == null
-                        ? PortSpan.split(
+                        ? EquivalentPortRange.split(
                                 evaluator.selecting(pod, direction),
                                 Objects.requireNonNullElse(serverPorts, List.of()))
                         : List.of(request.port());
         var relation = relation(request, node);
-        var allowed = new ArrayList<PortSpan>();
+        var allowed = new ArrayList<EquivalentPortRange>();
         PolicyDecision decision = new PolicyDecision.NoPolicy();
         for (var span : spans) {
             var next =
@@ -166,11 +167,11 @@ final class LocalPolicyExplainer {
             }
         }
         boolean partial = !decision.allowed() && !allowed.isEmpty();
-        return new PolicyCheck(
+        return new PolicyCheckResult(
                 partial ? Outcome.PARTIAL : decision.allowed() ? Outcome.ALLOWED : Outcome.DENIED,
                 partial
                         ? "allowed on %s; otherwise, %s"
-                                .formatted(PortSpan.describe(allowed, spans), message)
+                                .formatted(EquivalentPortRange.describe(allowed, spans), message)
                         : message,
                 fix,
                 PolicyDecisionText.tier(decision),
@@ -180,22 +181,22 @@ final class LocalPolicyExplainer {
     }
 
     /** Returns whether a policy may drop the pings that a diagnosis sends to a pod. */
-    boolean mayDropPings(PolicyPod pod) {
+    boolean mayDropPings(PolicyPodAttributes pod) {
         var snapshot = policyState.policies().snapshot();
         return snapshot != null
                 && !PolicyEvaluator.of(snapshot).selecting(pod, Direction.INGRESS).isEmpty();
     }
 
-    private Relation relation(PeerRequest.Policy request, @Nullable Subject node) {
+    private EndRelation relation(PeerRequest.Policy request, @Nullable Subject node) {
         if (request.client().equals(request.server())) {
-            return Relation.SAME_POD;
+            return EndRelation.SAME_POD;
         }
         if (node == null || !isNodeAddress(state.view(), node, request.peer())) {
-            return Relation.NONE;
+            return EndRelation.NONE;
         }
         return request.direction() == Direction.EGRESS
-                ? Relation.TO_OWN_NODE
-                : Relation.FROM_OWN_NODE;
+                ? EndRelation.TO_OWN_NODE
+                : EndRelation.FROM_OWN_NODE;
     }
 
     private static boolean isNodeAddress(View view, Subject node, IpAddress address) {

@@ -4,16 +4,16 @@ package io.selvedge.node.diagnostics;
 
 import static io.selvedge.model.EnumNames.lower;
 
-import io.selvedge.explain.GrantDigest;
+import io.selvedge.explain.NodeConfigDigest;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.Problem;
-import io.selvedge.node.status.OwnHealth;
-import io.selvedge.node.status.OwnHealth.Reason;
+import io.selvedge.node.status.LocalNodeHealth;
+import io.selvedge.node.status.LocalNodeHealth.Reason;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
-import io.selvedge.paths.PeerHealth.Step;
+import io.selvedge.paths.PeerHealth.FailureStage;
 import io.selvedge.plan.PeerPlan;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,7 +98,7 @@ public record NodeCheckResult(
     /**
      * Runs the checks on the local node.
      *
-     * @param revision either {@link GrantDigest} of this node in the querying node's view
+     * @param revision either {@link NodeConfigDigest} of this node in the querying node's view
      */
     static NodeCheckResult local(
             String name, StatusRegistry statusRegistry, ViewAndPlan state, String revision) {
@@ -116,7 +116,7 @@ public record NodeCheckResult(
                                 .withPrefix(
                                         "tunnel to %s: %s".formatted(peer, lower(known.health())))
                                 .withCode(TUNNEL));
-            } else if (fault != null && fault.step() == Step.RELAYED) {
+            } else if (fault != null && fault.step() == FailureStage.RELAYED) {
                 problems.add(
                         fault.problem()
                                 .withPrefix(
@@ -140,9 +140,10 @@ public record NodeCheckResult(
         boolean current =
                 host.fullyApplied()
                         && state.plan().equals(host.plan())
-                        && (GrantDigest.of(state.view(), self).equals(revision)
-                                || GrantDigest.expectedOn(state.view(), self).equals(revision));
-        var own = OwnHealth.of(statusRegistry);
+                        && (NodeConfigDigest.of(state.view(), self).equals(revision)
+                                || NodeConfigDigest.expectedOn(state.view(), self)
+                                        .equals(revision));
+        var own = LocalNodeHealth.of(statusRegistry);
         return new NodeCheckResult(
                 name,
                 current,

@@ -3,8 +3,8 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.explain.ConnectivityExplainer;
-import io.selvedge.explain.RemoteTarget;
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.explain.RemoteClusterTarget;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.DidYouMean;
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
@@ -68,8 +68,8 @@ record NodeNameResolver(Function<String, Optional<String>> absenceReason) {
     }
 
     /** Returns the pods of another cluster that the text refers to, or null for any other text. */
-    @Nullable RemoteTarget remote(ViewAndPlan state, String text) {
-        var target = RemoteTarget.parse(state.view(), text);
+    @Nullable RemoteClusterTarget remote(ViewAndPlan state, String text) {
+        var target = RemoteClusterTarget.parse(state.view(), text);
         if (target == null
                 || target.address() != null
                 || state.view().clusterSet().clusters().containsKey(target.cluster())) {
@@ -95,7 +95,7 @@ record NodeNameResolver(Function<String, Optional<String>> absenceReason) {
             return null;
         }
         var name = text.substring(text.indexOf('.') + 1);
-        if (!name.equals(ClusterAdmission.CLOUD_MEMBER)) {
+        if (!name.equals(ClusterSetAdmission.CLOUD_MEMBER)) {
             return ConnectivityExplainer.find(state.view(), name);
         }
         return settings.payload().connectors().keySet().stream()

@@ -7,13 +7,13 @@ import static io.selvedge.node.diagnostics.DiagnosticsService.isCloud;
 import static io.selvedge.node.diagnostics.DiagnosticsService.name;
 
 import io.selvedge.explain.ConnectivityExplainer;
-import io.selvedge.explain.ConnectivityExplanation.Check;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
+import io.selvedge.explain.ConnectivityExplanation.Requirement;
 import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.explain.ConnectivitySnapshot;
 import io.selvedge.explain.DeniedTrafficExplainer;
+import io.selvedge.explain.RemoteClusterTarget;
 import io.selvedge.explain.RemoteConnectivityExplainer;
-import io.selvedge.explain.RemoteTarget;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TransportProtocol;
@@ -21,7 +21,7 @@ import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.plan.ConnectorRanker;
-import io.selvedge.plan.policy.PortSpan;
+import io.selvedge.plan.policy.EquivalentPortRange;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,7 +56,7 @@ record NodePairDiagnostics(
             ViewAndPlan state,
             String from,
             String to,
-            @Nullable PortSpan port,
+            @Nullable EquivalentPortRange port,
             QueryDeadline deadline) {
         var source = nodeResolver.remote(state, from);
         var destination = nodeResolver.remote(state, to);
@@ -133,9 +133,9 @@ record NodePairDiagnostics(
     private ExplainReply explainRemote(
             ViewAndPlan state,
             Subject node,
-            RemoteTarget target,
+            RemoteClusterTarget target,
             boolean inbound,
-            @Nullable PortSpan port,
+            @Nullable EquivalentPortRange port,
             QueryDeadline deadline) {
         var name = name(state, node);
         var outbound = queryRemotePath(state, node, target, deadline);
@@ -147,7 +147,7 @@ record NodePairDiagnostics(
             // pod.
             var pinged =
                     inbound && port != null
-                            ? new RemoteTarget(
+                            ? new RemoteClusterTarget(
                                     target.text(), target.cluster(), target.member(), null)
                             : target;
             var echo =
@@ -164,7 +164,7 @@ record NodePairDiagnostics(
             if (echo.state() == State.OK) {
                 returning.add(
                         new CheckResult(
-                                Check.PROBES, State.OK, "the reply arrived", List.of(), ""));
+                                Requirement.PROBES, State.OK, "the reply arrived", List.of(), ""));
             }
         }
         var directions =
@@ -180,7 +180,7 @@ record NodePairDiagnostics(
 
     /** Returns the node's own explanation, unless the records already show a failure. */
     private PathExplanation queryRemotePath(
-            ViewAndPlan state, Subject node, RemoteTarget target, QueryDeadline deadline) {
+            ViewAndPlan state, Subject node, RemoteClusterTarget target, QueryDeadline deadline) {
         var self = state.plan().self();
         if (node.equals(self)) {
             return explainLocally(state, target.text());
@@ -214,11 +214,11 @@ record NodePairDiagnostics(
     }
 
     private CheckResult checkRemoteEcho(
-            ViewAndPlan state, Subject node, RemoteTarget target, QueryDeadline deadline) {
+            ViewAndPlan state, Subject node, RemoteClusterTarget target, QueryDeadline deadline) {
         var address = target.echoAddress(state.view().clusterSet(), grant(state, node).podCidrs());
         if (address == null) {
             return new CheckResult(
-                    Check.PROBES,
+                    Requirement.PROBES,
                     State.UNKNOWN,
                     "no ping was sent between the pods",
                     List.of(),
@@ -229,16 +229,17 @@ record NodePairDiagnostics(
                         .flatMap(result -> result);
         if (answered.isEmpty()) {
             return new CheckResult(
-                    Check.PROBES,
+                    Requirement.PROBES,
                     State.UNKNOWN,
                     "the ping to %s has no result yet".formatted(address),
                     List.of(),
                     "");
         }
         return answered.get()
-                ? new CheckResult(Check.PROBES, State.OK, address + " answers pings", List.of(), "")
+                ? new CheckResult(
+                        Requirement.PROBES, State.OK, address + " answers pings", List.of(), "")
                 : new CheckResult(
-                        Check.PROBES,
+                        Requirement.PROBES,
                         State.FAILED,
                         "%s does not answer pings, although there is a route to cluster %s"
                                 .formatted(address, target.cluster()),
@@ -255,7 +256,7 @@ record NodePairDiagnostics(
             Subject node,
             String cluster,
             IpAddress address,
-            PortSpan port,
+            EquivalentPortRange port,
             QueryDeadline deadline) {
         boolean tcp = port.protocol() == TransportProtocol.TCP;
         var result =
@@ -273,15 +274,16 @@ record NodePairDiagnostics(
         var tested = "port %s of %s".formatted(port, address);
         if (result == null) {
             return new CheckResult(
-                    Check.PROBES, State.UNKNOWN, tested + " was not tested", List.of(), "");
+                    Requirement.PROBES, State.UNKNOWN, tested + " was not tested", List.of(), "");
         }
         var sources = grant(state, node).podCidrs();
         return switch (result) {
             case ANSWERED ->
-                    new CheckResult(Check.PROBES, State.OK, tested + " answers", List.of(), "");
+                    new CheckResult(
+                            Requirement.PROBES, State.OK, tested + " answers", List.of(), "");
             case REFUSED ->
                     new CheckResult(
-                            Check.PROBES,
+                            Requirement.PROBES,
                             State.FAILED,
                             tested + " refuses connections",
                             List.of(),
@@ -289,7 +291,7 @@ record NodePairDiagnostics(
             // A UDP server need not answer an arbitrary datagram.
             case NO_REPLY ->
                     new CheckResult(
-                            Check.PROBES,
+                            Requirement.PROBES,
                             tcp ? State.FAILED : State.UNKNOWN,
                             "%s does not answer a test from the pod network of %s, although there is a route to cluster %s"
                                     .formatted(tested, name(state, node), cluster),
@@ -412,7 +414,7 @@ record NodePairDiagnostics(
         var remote =
                 state.view().grant(state.plan().self()) == null
                         ? null
-                        : RemoteTarget.parse(state.view(), to);
+                        : RemoteClusterTarget.parse(state.view(), to);
         return PathExplanation.of(
                 remote == null
                         ? ConnectivityExplainer.explain(now, to)

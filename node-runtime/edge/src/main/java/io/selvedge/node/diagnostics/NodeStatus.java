@@ -3,11 +3,11 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.driver.ipsec.EspBackend;
-import io.selvedge.membership.ClusterMember;
+import io.selvedge.membership.AkkaClusterMember;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
 import io.selvedge.node.status.DriverOperationCounter;
-import io.selvedge.node.status.PolicyLatencies;
+import io.selvedge.node.status.PolicyLatencyTracker;
 import io.selvedge.node.status.UplinkState;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
@@ -47,7 +47,7 @@ public record NodeStatus(
         @Nullable String site,
         @Nullable IpAddress fabricAddress,
         Map<String, Double> uptimeSeconds,
-        List<ClusterMember> members,
+        List<AkkaClusterMember> members,
         Map<String, String> digests,
         List<Tunnel> tunnels,
         @Nullable Connectors connectors,
@@ -56,7 +56,7 @@ public record NodeStatus(
         List<Uplink> uplinks,
         Map<String, Long> podAddresses,
         PolicySummary networkPolicy,
-        PolicyLatencies.Samples policyChanges,
+        PolicyLatencyTracker.Samples policyChanges,
         Map<String, DriverOperationCounter.Entry> operations,
         Map<String, Long> rejections,
         @Nullable Map<String, Long> drops,
@@ -92,7 +92,7 @@ public record NodeStatus(
             Instant since) {}
 
     /** The step of a path at which packets are lost, and the message with its fix. */
-    public record TunnelFault(PeerHealth.Step step, String message) {}
+    public record TunnelFault(PeerHealth.FailureStage step, String message) {}
 
     /**
      * All connectors in order of preference, and the active ones, starting with the one that

@@ -3,8 +3,8 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.explain.ConnectivityExplanation;
-import io.selvedge.explain.ConnectivityExplanation.Check;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
+import io.selvedge.explain.ConnectivityExplanation.Requirement;
 import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.diagnostics.ExplainReply.FailedCheck;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public record PathExplanation(
         String from, String to, List<CheckResult> links, @Nullable String problem) {
     public PathExplanation {
-        links = links.stream().limit(Check.values().length).toList();
+        links = links.stream().limit(Requirement.values().length).toList();
     }
 
     static PathExplanation of(ConnectivityExplanation explanation) {
@@ -40,7 +40,7 @@ public record PathExplanation(
         return directions.stream()
                 .map(direction ->
                         direction.mapLinks(link ->
-                                link.link() == Check.GRANT && isBroken(link)
+                                link.link() == Requirement.GRANT && isBroken(link)
                                         ? isolation.orElse(link)
                                         : link))
                 .toList();
@@ -73,7 +73,7 @@ public record PathExplanation(
                 : directions.stream()
                         .map(direction ->
                                 direction.mapLinks(link ->
-                                        link.link() == Check.PROBES ? link.asFailed() : link))
+                                        link.link() == Requirement.PROBES ? link.asFailed() : link))
                         .toList();
     }
 
@@ -83,9 +83,9 @@ public record PathExplanation(
      */
     PathExplanation withUnresponsivePod(IpAddress pod) {
         return mapLinks(link ->
-                link.link() == Check.PROBES
+                link.link() == Requirement.PROBES
                         ? new CheckResult(
-                                Check.PROBES,
+                                Requirement.PROBES,
                                 State.FAILED,
                                 ("the pod %s does not answer pings, although its"
                                                 + " node %s does: the problem is in that pod")
@@ -103,9 +103,9 @@ public record PathExplanation(
      */
     PathExplanation unconfirmed() {
         return mapLinks(link ->
-                link.link() == Check.PROBES && link.state() == State.OK
+                link.link() == Requirement.PROBES && link.state() == State.OK
                         ? new CheckResult(
-                                Check.PROBES,
+                                Requirement.PROBES,
                                 State.UNKNOWN,
                                 "waiting for an echo reply; previous result: " + link.message(),
                                 link.records(),
@@ -114,7 +114,7 @@ public record PathExplanation(
     }
 
     boolean lacksTunnel() {
-        return links.stream().anyMatch(link -> link.link() == Check.PATH && isBroken(link));
+        return links.stream().anyMatch(link -> link.link() == Requirement.PATH && isBroken(link));
     }
 
     /**
@@ -122,7 +122,7 @@ public record PathExplanation(
      * another step such as the route or the firewall.
      */
     private static boolean isProbeFailure(CheckResult link) {
-        return link.link() == Check.PROBES && isBroken(link);
+        return link.link() == Requirement.PROBES && isBroken(link);
     }
 
     private PathExplanation mapLinks(UnaryOperator<CheckResult> mapper) {

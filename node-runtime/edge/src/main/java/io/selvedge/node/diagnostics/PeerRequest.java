@@ -6,7 +6,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.TransportProtocol;
-import io.selvedge.plan.policy.PortSpan;
+import io.selvedge.plan.policy.EquivalentPortRange;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,7 +63,11 @@ sealed interface PeerRequest {
             RequestUri.requireRange("port", number, protocol == null ? 0 : 1, MAX_PORT);
         }
 
-        Policy(Direction direction, IpAddress client, IpAddress server, @Nullable PortSpan port) {
+        Policy(
+                Direction direction,
+                IpAddress client,
+                IpAddress server,
+                @Nullable EquivalentPortRange port) {
             this(
                     direction,
                     client,
@@ -73,8 +77,8 @@ sealed interface PeerRequest {
         }
 
         /** Returns the port, or null for all ports. */
-        @Nullable PortSpan port() {
-            return protocol == null ? null : new PortSpan(protocol, number, number);
+        @Nullable EquivalentPortRange port() {
+            return protocol == null ? null : new EquivalentPortRange(protocol, number, number);
         }
 
         /** Returns the address of the pod whose policies apply. */

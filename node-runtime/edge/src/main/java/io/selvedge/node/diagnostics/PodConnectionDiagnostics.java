@@ -7,24 +7,24 @@ import static io.selvedge.node.diagnostics.DiagnosticsService.isCloud;
 import static io.selvedge.node.diagnostics.DiagnosticsService.name;
 
 import io.selvedge.explain.ConnectivityExplainer;
-import io.selvedge.explain.ConnectivityExplanation.Check;
+import io.selvedge.explain.ConnectivityExplanation.Requirement;
 import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TransportProtocol;
-import io.selvedge.node.diagnostics.ConnectionEndLocator.Located;
+import io.selvedge.node.diagnostics.ConnectionEndLocator.LocatedEnd;
 import io.selvedge.node.diagnostics.ExplainReply.Backends;
-import io.selvedge.node.diagnostics.ExplainReply.EndDecision;
+import io.selvedge.node.diagnostics.ExplainReply.ConnectionEndDecision;
 import io.selvedge.node.diagnostics.ExplainReply.FailedCheck;
 import io.selvedge.node.diagnostics.ExplainReply.PolicyDecision;
-import io.selvedge.node.diagnostics.PolicyCheck.Outcome;
+import io.selvedge.node.diagnostics.PolicyCheckResult.Outcome;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.plan.ConnectorRanker;
+import io.selvedge.plan.policy.EquivalentPortRange;
 import io.selvedge.plan.policy.PolicyConnection.End;
-import io.selvedge.plan.policy.PortSpan;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -52,8 +52,8 @@ record PodConnectionDiagnostics(
     private static final int MAX_BACKENDS = 3;
 
     /** The query about one end of a connection, with the result that the local node expects. */
-    private record EndQuery(
-            Located end, PeerRequest.Policy request, PolicyCheck expected, String note) {}
+    private record ConnectionEndQuery(
+            LocatedEnd end, PeerRequest.Policy request, PolicyCheckResult expected, String note) {}
 
     /**
      * A connection between two ends.
@@ -63,12 +63,12 @@ record PodConnectionDiagnostics(
      * @param port null for all ports
      */
     private record Connection(
-            Located client,
-            Located sender,
-            Located server,
+            LocatedEnd client,
+            LocatedEnd sender,
+            LocatedEnd server,
             List<IpAddress> addresses,
-            @Nullable PortSpan port,
-            List<EndQuery> queries) {
+            @Nullable EquivalentPortRange port,
+            List<ConnectionEndQuery> queries) {
         boolean isExpectedToFail() {
             return queries.stream().anyMatch(query -> query.expected().state().blocks());
         }
@@ -78,8 +78,8 @@ record PodConnectionDiagnostics(
     private record PendingCheck(
             Direction direction,
             String node,
-            CompletionStage<PolicyCheck> result,
-            PolicyCheck late) {}
+            CompletionStage<PolicyCheckResult> result,
+            PolicyCheckResult late) {}
 
     ExplainReply explain(ViewAndPlan state, String from, String to, QueryDeadline deadline) {
         var pods = new PodDirectory(statusRegistry, state);
@@ -114,12 +114,13 @@ record PodConnectionDiagnostics(
         var locator =
                 new ConnectionEndLocator(statusRegistry, state, nodeResolver, local.resolver());
         var client = locator.client(from);
-        var service = ServiceBackends.find(locator, client, target);
+        var service = ServiceBackendResolver.find(locator, client, target);
         if (service != null) {
             return explainService(state, local, locator, client, service, deadline);
         }
         var server = locator.locate(target.server());
-        boolean sameFamily = !new PolicyFlow(client, server, null, "").addresses().isEmpty();
+        boolean sameFamily =
+                !new PolicyCheckedConnection(client, server, null, "").addresses().isEmpty();
         if (allPorts && !named && (!sameFamily || (client.pod() == null && server.pod() == null))) {
             return pairs.explain(state, from, to, null, deadline);
         }
@@ -150,8 +151,8 @@ record PodConnectionDiagnostics(
             ViewAndPlan state,
             LocalPolicyExplainer local,
             ConnectionEndLocator locator,
-            Located client,
-            ServiceBackends service,
+            LocatedEnd client,
+            ServiceBackendResolver service,
             QueryDeadline deadline) {
         var connections =
                 service.backends().stream()
@@ -188,18 +189,20 @@ record PodConnectionDiagnostics(
     private static Connection connection(
             LocalPolicyExplainer local,
             ConnectionEndLocator locator,
-            Located client,
-            Located server,
-            @Nullable PortSpan port,
-            @Nullable PolicyFlow nodePort) {
-        var queries = new ArrayList<EndQuery>();
+            LocatedEnd client,
+            LocatedEnd server,
+            @Nullable EquivalentPortRange port,
+            @Nullable PolicyCheckedConnection nodePort) {
+        var queries = new ArrayList<ConnectionEndQuery>();
         for (var direction : List.of(Direction.EGRESS, Direction.INGRESS)) {
             var own = direction == Direction.EGRESS ? client : server;
             if (own.pod() != null) {
                 var flow =
                         direction == Direction.EGRESS
-                                ? PolicyFlow.egress(locator, client, server, port, nodePort)
-                                : PolicyFlow.ingress(locator, client, server, port, nodePort);
+                                ? PolicyCheckedConnection.egress(
+                                        locator, client, server, port, nodePort)
+                                : PolicyCheckedConnection.ingress(
+                                        locator, client, server, port, nodePort);
                 var addresses = flow.addresses();
                 var request =
                         new PeerRequest.Policy(
@@ -210,7 +213,7 @@ record PodConnectionDiagnostics(
                                 own.node(),
                                 new End(flow.client().pod(), request.client()),
                                 new End(flow.server().pod(), request.server()));
-                queries.add(new EndQuery(own, request, expected, flow.note()));
+                queries.add(new ConnectionEndQuery(own, request, expected, flow.note()));
             }
         }
         // The tunnel that matters for a NodePort leads from its node to the backend.
@@ -220,7 +223,7 @@ record PodConnectionDiagnostics(
                 client,
                 sender,
                 server,
-                new PolicyFlow(sender, server, port, "").addresses(),
+                new PolicyCheckedConnection(sender, server, port, "").addresses(),
                 port,
                 queries);
     }
@@ -229,7 +232,7 @@ record PodConnectionDiagnostics(
     private static PolicyDecision decide(
             Connection connection, List<PendingCheck> pending, QueryDeadline deadline) {
         var verdict = Outcome.ALLOWED;
-        var checks = new ArrayList<EndDecision>();
+        var checks = new ArrayList<ConnectionEndDecision>();
         for (int index = 0; index < pending.size(); index++) {
             var each = pending.get(index);
             var check =
@@ -264,7 +267,7 @@ record PodConnectionDiagnostics(
                         new FailedCheck(
                                 policy.client(),
                                 policy.server(),
-                                Check.POLICY,
+                                Requirement.POLICY,
                                 State.FAILED,
                                 check.message(),
                                 List.of(),
@@ -290,10 +293,10 @@ record PodConnectionDiagnostics(
         }
     }
 
-    private static PortSpan port(ConnectionTarget target, Located server) {
+    private static EquivalentPortRange port(ConnectionTarget target, LocatedEnd server) {
         if (!target.hasNamedPort()) {
             int number = Integer.parseInt(target.port());
-            return new PortSpan(
+            return new EquivalentPortRange(
                     Objects.requireNonNullElse(target.protocol(), TransportProtocol.TCP),
                     number,
                     number);
@@ -301,7 +304,7 @@ record PodConnectionDiagnostics(
         return Optional.ofNullable(server.pod()).map(pod -> pod.ports()).orElse(List.of()).stream()
                 .filter(port -> port.name().equals(target.port()))
                 .filter(port -> target.protocol() == null || target.protocol() == port.protocol())
-                .map(port -> new PortSpan(port.protocol(), port.port(), port.port()))
+                .map(port -> new EquivalentPortRange(port.protocol(), port.port(), port.port()))
                 .findFirst()
                 .orElseThrow(() ->
                         new QueryException(
@@ -330,14 +333,14 @@ record PodConnectionDiagnostics(
             ViewAndPlan state,
             LocalPolicyExplainer local,
             ConnectionEndLocator locator,
-            EndQuery query) {
+            ConnectionEndQuery query) {
         var end = query.end();
         var request = query.request();
         var expected = query.expected();
         var node = end.node();
         var self = state.plan().self();
         var name = node == null ? "a cloud node" : name(state, node);
-        PolicyCheck result;
+        PolicyCheckResult result;
         if (locator.usesForeignCni(end)) {
             result = foreignCheck(locator.cloud().cni(), end, expected);
         } else if (self.equals(node)) {
@@ -357,7 +360,7 @@ record PodConnectionDiagnostics(
                             state,
                             node,
                             request,
-                            PolicyCheck.class,
+                            PolicyCheckResult.class,
                             reply -> reply,
                             reason ->
                                     expected.asExpected(
@@ -370,13 +373,13 @@ record PodConnectionDiagnostics(
                 request.direction(), name, CompletableFuture.completedStage(result), result);
     }
 
-    private static PolicyCheck foreignCheck(
-            CloudNetwork.Cni cni, Located end, PolicyCheck expected) {
+    private static PolicyCheckResult foreignCheck(
+            CloudNetwork.Cni cni, LocatedEnd end, PolicyCheckResult expected) {
         if (cni == CloudNetwork.Cni.FLANNEL) {
             return expected.asExpected(
                     Outcome.UNENFORCED,
                     "the pod uses Flannel, which enforces no network policies",
-                    expected.state() == Outcome.ALLOWED ? "" : PolicyFindings.FLANNEL_FIX);
+                    expected.state() == Outcome.ALLOWED ? "" : PolicyEnforcementGaps.FLANNEL_FIX);
         }
         var reason = "Calico, not Selvedge, enforces the policies of this pod";
         // Unknown labels are evaluated restrictively, so they leave only a denial uncertain.
@@ -384,7 +387,7 @@ record PodConnectionDiagnostics(
         return expected.state() == Outcome.ALLOWED || (labelsKnown && expected.ageSeconds() != null)
                 ? expected.withMessage(
                         "%s (expected result: %s)".formatted(expected.message(), reason))
-                : new PolicyCheck(
+                : new PolicyCheckResult(
                         Outcome.UNKNOWN,
                         reason + ", and this node does not know the pod's labels or policies",
                         "run the command on the cloud node that reads the manifests");
@@ -395,7 +398,7 @@ record PodConnectionDiagnostics(
      * fabric. An address is pinged, so a pod that policies may isolate is replaced by its node.
      */
     private @Nullable String pathEnd(
-            ViewAndPlan state, LocalPolicyExplainer local, Located end, IpAddress address) {
+            ViewAndPlan state, LocalPolicyExplainer local, LocatedEnd end, IpAddress address) {
         var pod = end.pod();
         if (end.node() != null) {
             return pod == null || local.mayDropPings(pod)

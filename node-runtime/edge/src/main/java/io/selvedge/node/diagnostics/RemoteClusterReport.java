@@ -10,9 +10,9 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
-import io.selvedge.paths.ClusterPath;
+import io.selvedge.paths.RemoteClusterPath;
 import io.selvedge.paths.RemoteEdgePath;
-import io.selvedge.replication.trust.RemoteEdges;
+import io.selvedge.replication.trust.RemoteEdgeRecordReader;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -113,7 +113,7 @@ public record RemoteClusterReport(
                 var failed =
                         path.tunnels().stream()
                                 .filter(each -> !each.healthy())
-                                .map(ClusterPath.Tunnel::connector)
+                                .map(RemoteClusterPath.Tunnel::connector)
                                 .toList();
                 if (!failed.isEmpty()) {
                     warnings.add(
@@ -128,7 +128,7 @@ public record RemoteClusterReport(
     }
 
     private static RemoteClusterReport of(
-            ViewAndPlan state, RemoteClusterStatus cluster, @Nullable ClusterPath path) {
+            ViewAndPlan state, RemoteClusterStatus cluster, @Nullable RemoteClusterPath path) {
         var route = cluster.route();
         var pathState = cluster.state();
         var age = cluster.dataAge(Instant.now());
@@ -154,7 +154,7 @@ public record RemoteClusterReport(
      * the edges of its cluster have last published.
      */
     private static List<EdgePath> edges(
-            ViewAndPlan state, String cluster, @Nullable ClusterPath path) {
+            ViewAndPlan state, String cluster, @Nullable RemoteClusterPath path) {
         var view = state.view();
         var own = view.grant(state.plan().self());
         var edges = new ArrayList<EdgePath>();
@@ -171,13 +171,16 @@ public record RemoteClusterReport(
         }
         var shared = new TreeMap<>(home.admission().communities());
         shared.keySet().retainAll(remote.admission().communities().keySet());
-        var names = RemoteEdges.edgesIn(shared);
+        var names = RemoteEdgeRecordReader.edgesIn(shared);
         view.grants()
                 .forEach((node, grant) -> {
                     var name = grant.payload().name();
-                    var tunnels = names.contains(name) ? RemoteEdges.tunnelsOf(view, node) : null;
+                    var tunnels =
+                            names.contains(name)
+                                    ? RemoteEdgeRecordReader.tunnelsOf(view, node)
+                                    : null;
                     if (tunnels != null && edges.size() < MAX_EDGE_PATHS) {
-                        RemoteEdges.of(view.clusterSet(), name).stream()
+                        RemoteEdgeRecordReader.of(view.clusterSet(), name).stream()
                                 .filter(each -> each.cluster().equals(cluster))
                                 .limit(MAX_EDGE_PATHS - edges.size())
                                 .forEach(each ->
@@ -201,7 +204,7 @@ public record RemoteClusterReport(
                 path.reason());
     }
 
-    private static Tunnel tunnel(ClusterPath.Tunnel state) {
+    private static Tunnel tunnel(RemoteClusterPath.Tunnel state) {
         var endpoint = state.endpoint();
         return new Tunnel(
                 state.connector(),

@@ -12,11 +12,11 @@ import io.selvedge.node.services.ServiceController;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.plan.service.DampedPeerState;
 import io.selvedge.plan.service.EndpointCandidate;
 import io.selvedge.plan.service.EndpointSelector;
 import io.selvedge.plan.service.EndpointSelector.Evaluation;
-import io.selvedge.plan.service.PeerLink;
-import io.selvedge.plan.service.PodDnsPath;
+import io.selvedge.plan.service.PodDnsAddresses;
 import io.selvedge.plan.service.ServiceFrontend;
 import io.selvedge.plan.service.ServiceFrontendPlanner;
 import io.selvedge.plan.service.ServicePlanner;
@@ -116,10 +116,11 @@ final class ServiceDiagnostics {
         Stream.of(ServiceController.COMPONENT, ServiceController.PROXY_WARNING)
                 .flatMap(code -> Stream.ofNullable(statusRegistry.problems().get(code)))
                 .forEach(problem -> notes.add(problem.toString()));
-        var ports = new ArrayList<ServiceReply.Port>();
+        var ports = new ArrayList<ServiceReply.PortEndpoints>();
         var inputs = serving.inputs();
         var imported =
-                ImportDiagnostics.of(inputs, service, trusted == null ? null : trusted.spec());
+                ServiceImportDiagnostics.of(
+                        inputs, service, trusted == null ? null : trusted.spec());
         if (trusted == null) {
             notes.add(
                     imported != null && imported.hasRemoteExporter()
@@ -143,7 +144,7 @@ final class ServiceDiagnostics {
                                 .formatted(all.size() - shown.size()));
             }
             notes.addAll(notes(planner));
-            if (service.equals(PodDnsPath.KUBE_SYSTEM + "/" + PodDnsPath.KUBE_DNS)
+            if (service.equals(PodDnsAddresses.KUBE_SYSTEM + "/" + PodDnsAddresses.KUBE_DNS)
                     && statusRegistry.dnsState() instanceof DnsServerState.Running) {
                 notes.add(
                         "on edges, and on any node while the service has no endpoints, the node's"
@@ -183,7 +184,8 @@ final class ServiceDiagnostics {
     }
 
     /** Describes the selections of a derived Service, with their own limit on the endpoints. */
-    static List<ServiceReply.Port> ports(View view, List<ServicePlanner.Selection> all) {
+    static List<ServiceReply.PortEndpoints> ports(
+            View view, List<ServicePlanner.FrontendSelection> all) {
         return (all.size() <= PORTS_MAX ? all : representatives(all))
                 .stream().map(new ServiceDiagnostics(view, false)::port).toList();
     }
@@ -212,7 +214,7 @@ final class ServiceDiagnostics {
         };
     }
 
-    private static boolean isShown(ServicePlanner.Selection selection) {
+    private static boolean isShown(ServicePlanner.FrontendSelection selection) {
         return selection.entry().kind() != ServiceFrontend.Kind.NODE_PORT_FROM_TUNNEL;
     }
 
@@ -220,8 +222,8 @@ final class ServiceDiagnostics {
      * Returns one port for each address and distinct selection of endpoints. Ports without a usable
      * endpoint come first, so that the limit does not hide them.
      */
-    private static List<ServicePlanner.Selection> representatives(
-            List<ServicePlanner.Selection> all) {
+    private static List<ServicePlanner.FrontendSelection> representatives(
+            List<ServicePlanner.FrontendSelection> all) {
         var seen = new HashSet<List<Object>>();
         return all.stream()
                 .filter(each ->
@@ -238,7 +240,7 @@ final class ServiceDiagnostics {
                 .toList();
     }
 
-    private static boolean hasEndpoint(ServicePlanner.Selection selection) {
+    private static boolean hasEndpoint(ServicePlanner.FrontendSelection selection) {
         var judged = selection.selector().evaluations();
         return !judged.isEmpty() && judged.getFirst().verdict() == EndpointSelector.Verdict.CHOSEN;
     }
@@ -278,7 +280,7 @@ final class ServiceDiagnostics {
         }
     }
 
-    private ServiceReply.Port port(ServicePlanner.Selection chosen) {
+    private ServiceReply.PortEndpoints port(ServicePlanner.FrontendSelection chosen) {
         var entry = chosen.entry();
         var judged = chosen.selector().evaluations();
         var shown = judged.subList(0, Math.min(judged.size(), Math.max(1, remaining)));
@@ -308,7 +310,7 @@ final class ServiceDiagnostics {
                 ServicePlanner.isLeftToNetwork(chosen)
                         ? "untranslated"
                         : hasKubeProxy ? "kube-proxy" : "refused";
-        return new ServiceReply.Port(
+        return new ServiceReply.PortEndpoints(
                 external ? at + " from outside" : at,
                 external,
                 none ? otherwise : kebab(chosen.selector().rule()),
@@ -350,7 +352,7 @@ final class ServiceDiagnostics {
                                                 + " one site can reach, set nodeName)";
                             }
                             + (judged.candidate().pod().attributes().condition()
-                                            == ServiceSpec.Condition.DRAINING
+                                            == ServiceSpec.EndpointCondition.DRAINING
                                     ? "; the pod is terminating, but no ready endpoint is usable"
                                     : claimed
                                             ? "; ready according to its node, but not yet"
@@ -422,7 +424,9 @@ final class ServiceDiagnostics {
                     case CHOSEN -> claim == null;
                     default -> false;
                 };
-        if (ofLink && !judged.candidate().isRemote() && !judged.link().equals(PeerLink.STABLE)) {
+        if (ofLink
+                && !judged.candidate().isRemote()
+                && !judged.link().equals(DampedPeerState.STABLE)) {
             return Instant.now().minusMillis(MonotonicClock.nowMillis() - judged.link().since());
         }
         return claim == null ? null : Instant.ofEpochSecond(claim.since());

@@ -18,7 +18,7 @@ public record ServiceReply(
         String version,
         String podSource,
         List<String> notes,
-        List<Port> ports) {
+        List<PortEndpoints> ports) {
     /**
      * The choice for one address and port.
      *
@@ -28,6 +28,6 @@ public record ServiceReply(
      * @param more the number of endpoints that are not listed
      * @param endpoints the selected endpoints, followed by the others
      */
-    public record Port(
+    public record PortEndpoints(
             String at, boolean external, String rule, int more, List<EndpointChoice> endpoints) {}
 }

@@ -15,7 +15,7 @@ import io.selvedge.node.settings.DnsSettings;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.service.PodDnsPath;
+import io.selvedge.plan.service.PodDnsAddresses;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.trust.View;
 import java.net.InetSocketAddress;
@@ -83,7 +83,7 @@ public final class DnsController implements AutoCloseable {
             return;
         }
         var addresses = settings.addresses().stream().filter(now.plan()::hasAddress);
-        var path = PodDnsPath.of(now, addresses.toList());
+        var path = PodDnsAddresses.of(now, addresses.toList());
         monitor.update(path);
         if (!settings.enabled()) {
             return;

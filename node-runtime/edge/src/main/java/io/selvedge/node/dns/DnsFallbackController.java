@@ -10,7 +10,7 @@ import io.selvedge.model.Problem;
 import io.selvedge.node.settings.DnsSettings;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.service.DnsFallbackPlan;
-import io.selvedge.plan.service.PodDnsPath;
+import io.selvedge.plan.service.PodDnsAddresses;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.socket.LoggingScheduler;
 import java.io.IOException;
@@ -130,7 +130,7 @@ public final class DnsFallbackController implements AutoCloseable {
     }
 
     /** Updates the rules and the server for other nodes. */
-    synchronized void update(ServiceDnsSnapshot now, PodDnsPath path) {
+    synchronized void update(ServiceDnsSnapshot now, PodDnsAddresses path) {
         facts = now;
         var plan = DnsFallbackPlan.of(now, settings.fallback(), path);
         if (!plan.equals(desired)) {

@@ -3,13 +3,13 @@
 package io.selvedge.node.dns;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.driver.nft.service.DnsNatTable;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.plan.service.PodDnsPath;
+import io.selvedge.plan.service.PodDnsAddresses;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -67,7 +67,7 @@ public final class PodDnsMonitor implements AutoCloseable {
     private final Semaphore wakeUps = new Semaphore(0);
     private final AtomicBoolean tableChanged = new AtomicBoolean();
     private final Thread worker = Thread.ofVirtual().name("pod-dns").unstarted(this::run);
-    private volatile @Nullable PodDnsPath desired;
+    private volatile @Nullable PodDnsAddresses desired;
     private volatile boolean listening;
 
     // Only the worker uses these fields.
@@ -85,7 +85,7 @@ public final class PodDnsMonitor implements AutoCloseable {
      */
     public PodDnsMonitor(
             CommandRunner host,
-            ProbeNamespace pod,
+            ProbePodNamespace pod,
             ActiveProblems problems,
             LongSupplier hostChanges) {
         this(host, pod, problems, hostChanges, QUERY_TIMEOUT, LAST_QUERY_TIMEOUT);
@@ -93,7 +93,7 @@ public final class PodDnsMonitor implements AutoCloseable {
 
     PodDnsMonitor(
             CommandRunner host,
-            ProbeNamespace pod,
+            ProbePodNamespace pod,
             ActiveProblems problems,
             LongSupplier hostChanges,
             Duration probeTimeout,
@@ -107,7 +107,7 @@ public final class PodDnsMonitor implements AutoCloseable {
     }
 
     /** Sets the desired path. The first call starts the monitor. */
-    synchronized void update(PodDnsPath path) {
+    synchronized void update(PodDnsAddresses path) {
         var previous = desired;
         desired = path;
         if (previous == null) {
@@ -163,7 +163,7 @@ public final class PodDnsMonitor implements AutoCloseable {
         }
     }
 
-    private void applyRules(PodDnsPath path) {
+    private void applyRules(PodDnsAddresses path) {
         try {
             table.apply(path, tableChanged.getAndSet(false));
             problems.clear(RULES_FAULT);
@@ -174,7 +174,7 @@ public final class PodDnsMonitor implements AutoCloseable {
         }
     }
 
-    private void probeIfDue(PodDnsPath path) {
+    private void probeIfDue(PodDnsAddresses path) {
         if (now() < probeDue) {
             return;
         }
@@ -192,7 +192,7 @@ public final class PodDnsMonitor implements AutoCloseable {
     }
 
     /** Returns whether a probe must include TCP. Changes of iptables-legacy cause no events. */
-    private boolean isTcpDue(PodDnsPath path) {
+    private boolean isTcpDue(PodDnsAddresses path) {
         var before = probedState;
         probedState = List.of(path, hostChanges.getAsLong());
         return probes++ % TCP_EVERY == 0
@@ -203,7 +203,7 @@ public final class PodDnsMonitor implements AutoCloseable {
     }
 
     private PodDnsProbe.@Nullable Failure firstFailure(
-            PodDnsPath path, Duration timeout, boolean tcp) {
+            PodDnsAddresses path, Duration timeout, boolean tcp) {
         try {
             return probe.firstFailure(path, timeout, tcp);
         } catch (IOException noProbePod) {
@@ -213,7 +213,7 @@ public final class PodDnsMonitor implements AutoCloseable {
         }
     }
 
-    private Problem diagnose(PodDnsPath path, PodDnsProbe.Failure failure) {
+    private Problem diagnose(PodDnsAddresses path, PodDnsProbe.Failure failure) {
         try {
             return probe.diagnose(path, failure);
         } catch (IOException | RuntimeException failed) {

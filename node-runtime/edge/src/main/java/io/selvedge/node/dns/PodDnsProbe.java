@@ -6,7 +6,7 @@ import io.selvedge.dns.message.DnsQuery;
 import io.selvedge.dns.resolve.DnsProbeMessage;
 import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.nft.DropExplainer;
 import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.driver.nft.NftCommand;
@@ -16,7 +16,7 @@ import io.selvedge.driver.nft.NftPacketTracer.Flow;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
-import io.selvedge.plan.service.PodDnsPath;
+import io.selvedge.plan.service.PodDnsAddresses;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * has a new socket, because a firewall accepts an established flow even if it drops new ones.
  * Thread-safe.
  */
-record PodDnsProbe(CommandRunner host, ProbeNamespace pod) {
+record PodDnsProbe(CommandRunner host, ProbePodNamespace pod) {
     private static final Duration TRACED_TIMEOUT = Duration.ofMillis(100);
     private static final int TRACED_QUERIES = 6;
 
@@ -78,7 +78,7 @@ record PodDnsProbe(CommandRunner host, ProbeNamespace pod) {
      *
      * @throws IOException if the probe pod does not exist or has no address
      */
-    @Nullable Failure firstFailure(PodDnsPath path, Duration timeout, boolean tcp)
+    @Nullable Failure firstFailure(PodDnsAddresses path, Duration timeout, boolean tcp)
             throws IOException {
         var targets =
                 targets(path).stream()
@@ -89,7 +89,7 @@ record PodDnsProbe(CommandRunner host, ProbeNamespace pod) {
                 : pod.inside().call(() -> query(targets, timeout)).orElse(null);
     }
 
-    private static List<Target> targets(PodDnsPath path) {
+    private static List<Target> targets(PodDnsAddresses path) {
         var targets = new ArrayList<Target>();
         for (var to : Stream.concat(path.servers().stream(), path.clusterIps().stream()).toList()) {
             boolean shared = !path.servers().contains(to);
@@ -158,7 +158,7 @@ record PodDnsProbe(CommandRunner host, ProbeNamespace pod) {
     }
 
     /** Describes a failure with its cause and fix. Blocks for about two seconds. */
-    Problem diagnose(PodDnsPath path, Failure failure) throws IOException {
+    Problem diagnose(PodDnsAddresses path, Failure failure) throws IOException {
         var target = failure.target();
         if (failure.foreign()) {
             return Problem.error(

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
-import io.selvedge.driver.ip.ConntrackTable;
+import io.selvedge.driver.ip.ConntrackUsage;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
@@ -17,10 +17,10 @@ final class ConntrackCheck implements HostCheck {
     private static final Logger LOG = LoggerFactory.getLogger(ConntrackCheck.class);
 
     private final boolean proxiesServices;
-    private final Supplier<@Nullable ConntrackTable> usage;
+    private final Supplier<@Nullable ConntrackUsage> usage;
     private volatile boolean reported;
 
-    ConntrackCheck(boolean proxiesServices, Supplier<@Nullable ConntrackTable> usage) {
+    ConntrackCheck(boolean proxiesServices, Supplier<@Nullable ConntrackUsage> usage) {
         this.usage = usage;
         this.proxiesServices = proxiesServices;
     }
@@ -31,7 +31,7 @@ final class ConntrackCheck implements HostCheck {
     }
 
     /** A reported table must become emptier than the threshold, so that the fault does not flap. */
-    private boolean isFull(@Nullable ConntrackTable table) {
+    private boolean isFull(@Nullable ConntrackUsage table) {
         return table != null && table.exceeds(reported ? 80 : 90);
     }
 
@@ -39,7 +39,7 @@ final class ConntrackCheck implements HostCheck {
     public @Nullable Problem run(Plan plan) {
         try {
             if (proxiesServices && !plan.cni().isEmpty()) {
-                ConntrackTable.tune();
+                ConntrackUsage.tune();
             }
         } catch (IOException failed) {
             LOG.warn("failed to tune connection tracking: {}", failed.toString());

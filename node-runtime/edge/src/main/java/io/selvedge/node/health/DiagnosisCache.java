@@ -40,7 +40,7 @@ final class DiagnosisCache {
 
     private static final long NEVER = Long.MIN_VALUE / 2;
 
-    private final Map<String, Finding> findings = new HashMap<>();
+    private final Map<String, CachedDiagnosis> findings = new HashMap<>();
     private final SortedMap<String, UnreachablePeer> unreachable = new TreeMap<>();
     private final Map<String, Long> since = new HashMap<>();
     private long nextDueAt = Long.MAX_VALUE;
@@ -49,7 +49,8 @@ final class DiagnosisCache {
      * The diagnosed fault of a peer, the number of diagnoses so far, and the start time of the last
      * diagnosis.
      */
-    private record Finding(UnreachablePeer.Kind kind, @Nullable Fault fault, int times, long at) {
+    private record CachedDiagnosis(
+            UnreachablePeer.Kind kind, @Nullable Fault fault, int times, long at) {
         long due() {
             return at + Backoff.delayAfter(RETRY_MIN_MILLIS, times - 1, RETRY_MAX_MILLIS);
         }
@@ -74,7 +75,7 @@ final class DiagnosisCache {
         return finding == null || (finding.fault() == null && finding.times() == 1);
     }
 
-    private @Nullable Finding finding(UnreachablePeer peer) {
+    private @Nullable CachedDiagnosis finding(UnreachablePeer peer) {
         var finding = findings.get(peer.key());
         return finding == null || finding.kind() != peer.kind() ? null : finding;
     }
@@ -128,7 +129,7 @@ final class DiagnosisCache {
             var finding = finding(peer);
             var fault = finding == null ? null : finding.fault();
             int times = finding == null ? 0 : finding.times();
-            findings.put(peer.key(), new Finding(peer.kind(), fault, times + 1, now));
+            findings.put(peer.key(), new CachedDiagnosis(peer.kind(), fault, times + 1, now));
         }
     }
 
@@ -138,7 +139,8 @@ final class DiagnosisCache {
                 findings.computeIfPresent(
                         key,
                         (_, finding) ->
-                                new Finding(finding.kind(), fault, finding.times(), finding.at())));
+                                new CachedDiagnosis(
+                                        finding.kind(), fault, finding.times(), finding.at())));
     }
 
     /**
@@ -146,7 +148,7 @@ final class DiagnosisCache {
      * change on the host.
      */
     void invalidate() {
-        findings.replaceAll(
-                (_, finding) -> new Finding(finding.kind(), finding.fault(), 1, finding.at()));
+        findings.replaceAll((_, finding) ->
+                new CachedDiagnosis(finding.kind(), finding.fault(), 1, finding.at()));
     }
 }

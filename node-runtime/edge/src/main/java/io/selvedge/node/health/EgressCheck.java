@@ -3,12 +3,12 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.icmp.EchoFormat;
+import io.selvedge.driver.icmp.EchoRequestFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
 import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.driver.nft.DropExplainer;
-import io.selvedge.driver.nft.NftCheckpoints;
-import io.selvedge.driver.nft.NftCheckpoints.Selector;
+import io.selvedge.driver.nft.NftHookCounters;
+import io.selvedge.driver.nft.NftHookCounters.PacketSelector;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
 import io.selvedge.driver.nft.NftTableName;
@@ -88,13 +88,14 @@ final class EgressCheck implements HostCheck {
             return new Flow(Objects.requireNonNull(pods.probeAddress()), address);
         }
 
-        Selector selector(String protocol, int port) {
-            return new Selector(outbound().from().asCidr(), address.asCidr(), protocol, port, true);
+        PacketSelector selector(String protocol, int port) {
+            return new PacketSelector(
+                    outbound().from().asCidr(), address.asCidr(), protocol, port, true);
         }
 
-        Selector replies(IpAddress from) {
+        PacketSelector replies(IpAddress from) {
             var icmp = from.isV6() ? "ipv6-icmp" : "icmp";
-            return new Selector(from.asCidr(), outbound().from().asCidr(), icmp, 0, false);
+            return new PacketSelector(from.asCidr(), outbound().from().asCidr(), icmp, 0, false);
         }
     }
 
@@ -229,20 +230,22 @@ final class EgressCheck implements HostCheck {
     }
 
     private @Nullable Problem findFirewallFault(Set<Target> targets) throws IOException {
-        var probes = new LinkedHashMap<Selector, Target>();
-        var pings = new ArrayList<Selector>();
+        var probes = new LinkedHashMap<PacketSelector, Target>();
+        var pings = new ArrayList<PacketSelector>();
         for (var target : targets) {
             probes.put(target.selector("tcp", TCP_PORT), target);
             probes.put(target.selector("udp", UDP_PORT), target);
             if (target.gateway() != null) {
                 var replies = target.replies(target.gateway());
                 probes.put(replies, target);
-                pings.add(new Selector(replies.to(), replies.from(), replies.protocol(), 0, false));
+                pings.add(
+                        new PacketSelector(
+                                replies.to(), replies.from(), replies.protocol(), 0, false));
             }
         }
         var selectors = List.copyOf(probes.keySet());
         try (var checkpoints =
-                NftCheckpoints.open(host, NftTableName.EGRESS_CHECK, selectors, pings)) {
+                NftHookCounters.open(host, NftTableName.EGRESS_CHECK, selectors, pings)) {
             send(selectors, 1);
             var counts = checkpoints.read();
             for (var probe : probes.entrySet()) {
@@ -274,7 +277,7 @@ final class EgressCheck implements HostCheck {
         return null;
     }
 
-    private Problem describeDrop(String packets, Map.Entry<Selector, Target> probe)
+    private Problem describeDrop(String packets, Map.Entry<PacketSelector, Target> probe)
             throws IOException {
         var selector = probe.getKey();
         var pods = probe.getValue().pods();
@@ -304,7 +307,7 @@ final class EgressCheck implements HostCheck {
                         "check the forward chains in 'nft list ruleset', 'ip xfrm policy', and whether the conntrack table is full");
     }
 
-    private void send(List<Selector> selectors, int rounds) {
+    private void send(List<PacketSelector> selectors, int rounds) {
         var ports = new ArrayList<PortChecker.Port>();
         var gateways = new ArrayList<IpAddress>();
         for (var each : selectors) {
@@ -320,10 +323,10 @@ final class EgressCheck implements HostCheck {
                 var _ = PortChecker.unanswered(pod, ports, ROUND_MILLIS);
             }
             for (var gateway : gateways) {
-                var format = EchoFormat.of(null, 0);
+                var format = EchoRequestFormat.of(null, 0);
                 new SocketPinger(pod)
                         .send(
-                                new IcmpPinger.Series(
+                                new IcmpPinger.PingSeries(
                                         format,
                                         List.of(gateway),
                                         rounds,

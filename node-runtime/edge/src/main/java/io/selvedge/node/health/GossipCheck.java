@@ -4,8 +4,8 @@ package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.nft.DropExplainer;
-import io.selvedge.driver.nft.NftCheckpoints;
-import io.selvedge.driver.nft.NftCheckpoints.Selector;
+import io.selvedge.driver.nft.NftHookCounters;
+import io.selvedge.driver.nft.NftHookCounters.PacketSelector;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
 import io.selvedge.driver.nft.NftTableName;
@@ -127,12 +127,12 @@ final class GossipCheck implements HostCheck {
                                 .formatted(route.command(), HostNetworkSettings.LAST_PRIORITY));
             }
         }
-        var inbound = new Selector(fabric, own.asCidr(), "udp", port, false);
-        var outbound = new Selector(own.asCidr(), fabric, "udp", port, false);
+        var inbound = new PacketSelector(fabric, own.asCidr(), "udp", port, false);
+        var outbound = new PacketSelector(own.asCidr(), fabric, "udp", port, false);
         var selectors = List.of(inbound, outbound);
-        Map<Selector, NftCheckpoints.Counts> counts;
+        Map<PacketSelector, NftHookCounters.Counts> counts;
         try (var checkpoints =
-                NftCheckpoints.open(host, NftTableName.GOSSIP_CHECK, selectors, List.of())) {
+                NftHookCounters.open(host, NftTableName.GOSSIP_CHECK, selectors, List.of())) {
             status.gossipRequested().set(true);
             LockSupport.parkNanos(WINDOW.toNanos());
             counts = checkpoints.read();

@@ -19,8 +19,8 @@ import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.paths.IcmpProber;
 import io.selvedge.node.paths.IkeProber;
 import io.selvedge.node.paths.Prober;
+import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.node.status.OwnHealth;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.timer.AdaptiveTicker;
 import io.selvedge.paths.HealthProbeHistory;
@@ -28,8 +28,8 @@ import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
+import io.selvedge.paths.PeerHealth.FailureStage;
 import io.selvedge.paths.PeerHealth.Fault;
-import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.liveness.LatencyClassifier;
 import io.selvedge.paths.sa.RetryState;
@@ -162,10 +162,10 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private final DiagnosisCache diagnoses = new DiagnosisCache();
     private final DiagnosisQueue tasks;
     private final Map<ProberKey, Prober> probers = new HashMap<>();
-    private final PathMtus pathMtus;
-    private final ClusterMtuMonitor clusterMtus;
+    private final PathMtuTracker pathMtus;
+    private final RemoteClusterMtuMonitor clusterMtus;
     private final TcpUdpProbe tcpUdpProbe = new TcpUdpProbe();
-    private final ProbeTargets probeTargets;
+    private final ProbeTargetCache probeTargets;
     private final HealthEvaluator evaluator;
     private final HealthChangeDetector changes = new HealthChangeDetector();
 
@@ -197,10 +197,11 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         super(context);
         this.deps = deps;
         this.timers = timers;
-        this.pathMtus = new PathMtus(deps.statusRegistry().flightRecorder()::hasTraffic);
+        this.pathMtus = new PathMtuTracker(deps.statusRegistry().flightRecorder()::hasTraffic);
         this.clusterMtus =
-                new ClusterMtuMonitor(deps.host(), deps.statusRegistry(), deps.core(), deps.idle());
-        this.probeTargets = new ProbeTargets(deps.host(), deps.pod());
+                new RemoteClusterMtuMonitor(
+                        deps.host(), deps.statusRegistry(), deps.core(), deps.idle());
+        this.probeTargets = new ProbeTargetCache(deps.host(), deps.pod());
         this.evaluator =
                 new HealthEvaluator(
                         probeTargets,
@@ -350,7 +351,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private void reportConnector(IpAddress target, boolean answered) {
         var connector = connectors.get(target);
         if (connector != null) {
-            deps.core().accept(new NodeInput.ForwardingProbed(connector, answered));
+            deps.core().accept(new NodeInput.ConnectorForwardingProbed(connector, answered));
         }
         if (plan == null || plan.cloud().connectorAddresses().isEmpty()) {
             return;
@@ -433,13 +434,13 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         requestTcpUdpCheck(current);
         requestDiagnosis(current);
         tasks.endRound(healths.size());
-        deps.statusRegistry().publish(new StatusRegistry.Tunnels(healths));
+        deps.statusRegistry().publish(new StatusRegistry.TunnelHealthByPeer(healths));
         deps.hostChecks().tick(current);
         reportPeers(current, healths);
-        var own = OwnHealth.of(deps.statusRegistry());
+        var own = LocalNodeHealth.of(deps.statusRegistry());
         changes.observe(current, healths, own, nowMillis()).forEach(deps.core());
         var verified =
-                new NodeInput.RelaysVerified(
+                new NodeInput.RelayedPathsVerified(
                         HealthEvaluator.verifiedRelays(current, paths, healths));
         if (!verified.equals(lastRelayReport)) {
             lastRelayReport = verified;
@@ -523,7 +524,8 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private void storeFaults(Map<String, Fault> faults) {
         diagnoses.storeFaults(faults);
         if (faults.values().stream()
-                .anyMatch(each -> each.step() == Step.NODE || each.step() == Step.ROUTE)) {
+                .anyMatch(each ->
+                        each.step() == FailureStage.NODE || each.step() == FailureStage.ROUTE)) {
             deps.core().accept(new NodeInput.DriftSuspected());
         }
     }
@@ -584,7 +586,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                                         .filter(probeTargets::isFromPod)
                                         .toList();
                         return () ->
-                                new PmtuSearch(quality)
+                                new PathMtuSearch(quality)
                                         .of(probeTargets.betweenNodes(current, peer), podTargets);
                     },
                     mtus -> {

@@ -5,7 +5,7 @@ package io.selvedge.node.health;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.status.OwnHealth;
+import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.plan.Plan;
@@ -31,7 +31,7 @@ final class HealthChangeDetector {
      * @param now the time in milliseconds on a monotonic clock
      */
     List<NodeInput.HealthChanged> observe(
-            Plan plan, Map<String, PeerHealth> healths, OwnHealth own, long now) {
+            Plan plan, Map<String, PeerHealth> healths, LocalNodeHealth own, long now) {
         var changes = new ArrayList<NodeInput.HealthChanged>();
         tunnels.keySet().retainAll(plan.peers().keySet());
         for (var peer : plan.peers().values()) {
@@ -47,7 +47,7 @@ final class HealthChangeDetector {
             }
         }
         firstRound = false;
-        if (own.reason() != OwnHealth.Reason.STARTING) {
+        if (own.reason() != LocalNodeHealth.Reason.STARTING) {
             for (var change : node.observe(observation(own), now)) {
                 changes.add(new NodeInput.HealthChanged(null, change));
             }
@@ -71,13 +71,13 @@ final class HealthChangeDetector {
                 fault == null || !fault.step().isOnThisHost());
     }
 
-    private static HealthDebouncer.Observation observation(OwnHealth own) {
+    private static HealthDebouncer.Observation observation(LocalNodeHealth own) {
         return own.health() == PathHealth.HEALTHY
                 ? HealthDebouncer.Observation.HEALTHY
                 : new HealthDebouncer.Observation(
                         level(own.health()),
                         own.summary(),
-                        own.reason() == OwnHealth.Reason.ISOLATED);
+                        own.reason() == LocalNodeHealth.Reason.ISOLATED);
     }
 
     private static HealthChange.Level level(PathHealth health) {

@@ -11,8 +11,8 @@ import io.selvedge.paths.HealthProbeHistory.ProbeSummary;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
+import io.selvedge.paths.PeerHealth.FailureStage;
 import io.selvedge.paths.PeerHealth.Fault;
-import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
@@ -31,10 +31,10 @@ import org.jspecify.annotations.Nullable;
  * @param millis a monotonic clock in milliseconds
  */
 record HealthEvaluator(
-        ProbeTargets probeTargets,
+        ProbeTargetCache probeTargets,
         HealthProbeHistory history,
         TcpUdpProbe tcpUdpProbe,
-        PathMtus pathMtus,
+        PathMtuTracker pathMtus,
         DiagnosisCache diagnoses,
         ActiveProblems problems,
         LongSupplier millis) {
@@ -47,18 +47,18 @@ record HealthEvaluator(
 
     private static final Fault NO_TUNNEL =
             new Fault(
-                    Step.TUNNEL,
+                    FailureStage.TUNNEL,
                     "no tunnel is established",
                     "check that the peer is running and that UDP ports 500 and 4500 (or the port of its public address) are open between the two nodes");
     private static final Fault NO_DIRECT_PATH =
             new Fault(
-                    Step.RELAYED,
+                    FailureStage.RELAYED,
                     PathDiagnoser.RELAYED,
                     "run selvedge doctor on the peer's host to find the cause");
 
     private static final Fault NO_PROBES =
             new Fault(
-                    Step.NODE,
+                    FailureStage.NODE,
                     "no recent probe results",
                     "check the node's log for the reason why probes cannot be sent");
 
@@ -101,7 +101,7 @@ record HealthEvaluator(
         }
         if (quality.loss() >= MAX_LOSS) {
             return new Fault(
-                    Step.REMOTE,
+                    FailureStage.REMOTE,
                     "%d%% of the probes are lost".formatted(Math.round(100 * quality.loss())),
                     "check the links of both nodes, and whether a pod overloads them");
         }
@@ -137,7 +137,7 @@ record HealthEvaluator(
                 PathHealth.DEGRADED,
                 ProbeSummary.NONE,
                 new Fault(
-                        Step.FIREWALL,
+                        FailureStage.FIREWALL,
                         Problem.error(
                                 "the peer is flooding this node, so its tunnel is rate-limited until the flood has stopped for a minute",
                                 "check the peer's workloads, or revoke the peer with 'selvedge revoke'"),
@@ -167,7 +167,7 @@ record HealthEvaluator(
                     ? found
                     : diagnoses.isPending(unreachable) ? Fault.DIAGNOSING : NO_TUNNEL;
         }
-        return new Fault(Step.NODE, local);
+        return new Fault(FailureStage.NODE, local);
     }
 
     /**

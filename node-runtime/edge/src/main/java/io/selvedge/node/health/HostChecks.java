@@ -5,12 +5,12 @@ package io.selvedge.node.health;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.hostport.HostPortRestorer;
 import io.selvedge.driver.icmp.SocketPinger;
-import io.selvedge.driver.ip.ConntrackTable;
+import io.selvedge.driver.ip.ConntrackUsage;
 import io.selvedge.driver.nft.LegacyIptables;
-import io.selvedge.driver.pods.AddressLeases;
+import io.selvedge.driver.pods.HostLocalIpamLeases;
 import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.node.status.OwnHealth;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Plan;
@@ -49,7 +49,7 @@ public final class HostChecks {
      * @param pod runs programs in the probe pod
      * @param foreignRules a counter of the firewall and routing rule changes by other programs
      * @param network a counter of the changes to devices, addresses, routes and sysctls
-     * @param portConnections a counter of the quota notifications of {@link NftBlockedPorts}
+     * @param portConnections a counter of the quota notifications of {@link NftBlockedPortRecorder}
      */
     public record Dependencies(
             CommandRunner host,
@@ -80,13 +80,13 @@ public final class HostChecks {
         add("api-server", new ApiServerCheck());
         add("cloud-cni", new CloudCniCheck(deps.host(), deps.network()));
         add(
-                OwnHealth.EDGES_FAULT,
-                new EdgePathCheck(new SocketPinger(deps.host()), status, firewall));
+                LocalNodeHealth.EDGES_FAULT,
+                new CloudToEdgePathCheck(new SocketPinger(deps.host()), status, firewall));
         add("forwarding", new PodForwardingCheck(deps.host(), firewall, MonotonicClock::nowMillis));
         var settings = deps.settings();
         var services = settings.services();
         var leases = settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK);
-        add("conntrack", new ConntrackCheck(services.enabled(), ConntrackTable::read));
+        add("conntrack", new ConntrackCheck(services.enabled(), ConntrackUsage::read));
         add("cni-runtime", new CniRuntimeCheck(settings, services.runtimes()));
         // An administrator may accept the dependency on the cloud, but never an outdated copy.
         boolean accepted = settings.disabledChecks().contains("multus");
@@ -97,7 +97,7 @@ public final class HostChecks {
                 "pod-addresses",
                 new PodAddressCheck(
                         leases,
-                        new AddressLeases(leases, services.runtimes(), services.cniResults()),
+                        new HostLocalIpamLeases(leases, services.runtimes(), services.cniResults()),
                         status));
     }
 

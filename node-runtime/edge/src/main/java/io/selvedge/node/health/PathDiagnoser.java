@@ -3,10 +3,10 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.icmp.EchoFormat;
+import io.selvedge.driver.icmp.EchoRequestFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
 import io.selvedge.driver.icmp.SocketPinger;
-import io.selvedge.driver.ip.ConntrackTable;
+import io.selvedge.driver.ip.ConntrackUsage;
 import io.selvedge.driver.nft.DropExplainer;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.Drop;
@@ -19,13 +19,13 @@ import io.selvedge.model.Problem;
 import io.selvedge.node.health.UnreachablePeer.Kind;
 import io.selvedge.node.paths.IkeProber;
 import io.selvedge.paths.IkeEndpoint;
+import io.selvedge.paths.PeerHealth.FailureStage;
 import io.selvedge.paths.PeerHealth.Fault;
-import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.PeerPlan.IkeDaemon;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -113,7 +113,7 @@ final class PathDiagnoser {
          * The tunnel then transports only control traffic.
          */
         boolean isWithinCloud() {
-            return unreachable.peer().daemon() == Daemon.RELAY
+            return unreachable.peer().daemon() == IkeDaemon.RELAY
                     && unreachable.peer().routes().stream()
                             .noneMatch(route -> route.to().contains(probeTarget().target()));
         }
@@ -163,7 +163,7 @@ final class PathDiagnoser {
             return own != null
                     ? List.of(own)
                     : plan.peers().values().stream()
-                            .filter(each -> each.daemon() == Daemon.RELAY)
+                            .filter(each -> each.daemon() == IkeDaemon.RELAY)
                             .map(PeerPlan::overUdp)
                             .filter(Objects::nonNull)
                             .toList();
@@ -267,8 +267,9 @@ final class PathDiagnoser {
     }
 
     private static void ping(ProbeSource from, List<IpAddress> targets) throws IOException {
-        var format = EchoFormat.of(from.source(), EchoFormat.USUAL_PAYLOAD_BYTES);
-        new SocketPinger(from.commands()).send(new IcmpPinger.Series(format, targets, 4, 250, 250));
+        var format = EchoRequestFormat.of(from.source(), EchoRequestFormat.USUAL_PAYLOAD_BYTES);
+        new SocketPinger(from.commands())
+                .send(new IcmpPinger.PingSeries(format, targets, 4, 250, 250));
     }
 
     private static void sendAsync(SendTask task) {
@@ -289,12 +290,12 @@ final class PathDiagnoser {
             var end = underlayFault(problem, evidence);
             return end == null
                     ? null
-                    : new Fault(Step.RELAYED, end.problem().withPrefix(RELAYED + ": "));
+                    : new Fault(FailureStage.RELAYED, end.problem().withPrefix(RELAYED + ": "));
         }
         var discovery = evidence.discovery();
         if (problem.kind() == Kind.PING && probeTarget.target().isV6() && discovery != null) {
             return new Fault(
-                    Step.FIREWALL,
+                    FailureStage.FIREWALL,
                     "IPv6 neighbour discovery of pods is dropped on this host by %s"
                             .formatted(discovery),
                     "to allow it, run: nft insert rule %s %s icmpv6 type '{ nd-neighbor-solicit, nd-neighbor-advert }' accept"
@@ -305,7 +306,7 @@ final class PathDiagnoser {
             var out = evidence.trails().of(outbound);
             if (!out.seen()) {
                 return new Fault(
-                        Step.NODE,
+                        FailureStage.NODE,
                         Problem.error(
                                 "failed to send probes from %s"
                                         .formatted(probeTarget.from().source()),
@@ -314,14 +315,14 @@ final class PathDiagnoser {
             }
             if (out.device() != null && out.dropped() == null && problem.isWithinCloud()) {
                 return new Fault(
-                        Step.REMOTE,
+                        FailureStage.REMOTE,
                         "the cloud's own CNI routes packets to the peer through %s, but no reply arrives"
                                 .formatted(out.device()),
                         "check that the peer's host is up and that the CNI works on both hosts");
             }
             if (out.device() != null && !evidence.tunnels().contains(out.device())) {
                 return new Fault(
-                        Step.ROUTE,
+                        FailureStage.ROUTE,
                         "packets to the peer are routed to %s instead of a tunnel, by a route or rule that Selvedge does not manage"
                                 .formatted(out.device()),
                         "run 'ip rule' and 'ip route get %s' to find it"
@@ -348,7 +349,7 @@ final class PathDiagnoser {
 
     static Fault protocolFault(Kind lost) {
         return new Fault(
-                Step.REMOTE,
+                FailureStage.REMOTE,
                 "the peer responds to ping but not to %s".formatted(lost),
                 "check the firewall and run selvedge doctor on the peer's host");
     }
@@ -367,7 +368,7 @@ final class PathDiagnoser {
                         || problem.ikeAddresses().contains(endpoints.to())
                         || problem.ikeAddresses().contains(endpoints.from())) {
                     return new Fault(
-                            Step.FIREWALL,
+                            FailureStage.FIREWALL,
                             Problem.error(
                                     "IKE packets from %s to %s are dropped on this host by %s"
                                             .formatted(
@@ -387,7 +388,7 @@ final class PathDiagnoser {
                             : problem.ikeAddresses();
             if (!endpoints.isEmpty() && evidence.unroutable().containsAll(endpoints)) {
                 return new Fault(
-                        Step.ROUTE,
+                        FailureStage.ROUTE,
                         Problem.error(
                                 "this host has no route to the tunnel endpoint %s"
                                         .formatted(endpoints.iterator().next()),
@@ -398,7 +399,7 @@ final class PathDiagnoser {
         return switch (problem.kind()) {
             case TUNNEL ->
                     new Fault(
-                            Step.TUNNEL,
+                            FailureStage.TUNNEL,
                             describeIkeStatus(problem, evidence)
                                     .withPrefix("no tunnel is established: "));
             // If the peer initiates the tunnel and this host drops none of its packets, the cause
@@ -406,10 +407,11 @@ final class PathDiagnoser {
             case DIRECT_PATH ->
                     problem.ikeAddresses().isEmpty()
                             ? null
-                            : new Fault(Step.TUNNEL, describeDirectFailure(problem, evidence));
+                            : new Fault(
+                                    FailureStage.TUNNEL, describeDirectFailure(problem, evidence));
             case PING ->
                     new Fault(
-                            Step.REMOTE,
+                            FailureStage.REMOTE,
                             problem.ikeAddresses().isEmpty()
                                     ? Problem.error(NO_REPLY, ASK_PEER)
                                     : describeIkeStatus(problem, evidence)
@@ -474,15 +476,15 @@ final class PathDiagnoser {
         var packets = "packets " + direction;
         if (trail.dropped() != null) {
             return new Fault(
-                    Step.FIREWALL,
+                    FailureStage.FIREWALL,
                     DropExplainer.byRule(packets, trail.dropped(), sender, receiver));
         }
         var connections =
-                host.call(() -> Optional.ofNullable(ConntrackTable.read()))
+                host.call(() -> Optional.ofNullable(ConntrackUsage.read()))
                         .filter(table -> table.exceeds(90));
         if (connections.isPresent()) {
             return new Fault(
-                    Step.NODE,
+                    FailureStage.NODE,
                     "the conntrack table on this host is full (the limit is %d entries), so new connections are dropped"
                             .formatted(connections.get().limit()),
                     "increase net.netfilter.nf_conntrack_max");
@@ -492,10 +494,10 @@ final class PathDiagnoser {
                         ? new DropExplainer(host).explain(packets, null, sender, receiver, true)
                         : null;
         if (legacy != null) {
-            return new Fault(Step.FIREWALL, legacy);
+            return new Fault(FailureStage.FIREWALL, legacy);
         }
         return new Fault(
-                Step.ROUTE,
+                FailureStage.ROUTE,
                 "this host does not forward packets %s".formatted(direction),
                 "check 'ip rule', '%s', 'ip xfrm policy' and the forwarding and rp_filter sysctls of its interfaces"
                         .formatted(flow.routeGet(trail.inputDevice())));

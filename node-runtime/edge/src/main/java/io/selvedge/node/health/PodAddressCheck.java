@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
-import io.selvedge.driver.pods.AddressLeases;
+import io.selvedge.driver.pods.HostLocalIpamLeases;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.MonotonicClock;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Collects leaked pod addresses and counts the others. It warns if a tenth or less is free, and
  * reports a fault if none is.
  */
-record PodAddressCheck(Path directory, AddressLeases leases, StatusRegistry status)
+record PodAddressCheck(Path directory, HostLocalIpamLeases leases, StatusRegistry status)
         implements HostCheck {
 
     private static final String FIX =
@@ -75,6 +75,6 @@ record PodAddressCheck(Path directory, AddressLeases leases, StatusRegistry stat
 
     @Override
     public long intervalMillis() {
-        return leases.hasOrphans() ? AddressLeases.GRACE_MILLIS / 4 : IDLE_INTERVAL_MILLIS;
+        return leases.hasOrphans() ? HostLocalIpamLeases.GRACE_MILLIS / 4 : IDLE_INTERVAL_MILLIS;
     }
 }

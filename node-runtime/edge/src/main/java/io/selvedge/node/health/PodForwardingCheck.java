@@ -6,7 +6,7 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.nft.DropExplainer;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
-import io.selvedge.driver.nft.NftStuckFlows;
+import io.selvedge.driver.nft.NftUnforwardedFlows;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.Plan;
@@ -37,7 +37,7 @@ final class PodForwardingCheck implements HostCheck {
     private final CommandRunner host;
     private final LongSupplier firewall;
     private final LongSupplier millis;
-    private final NftStuckFlows stuck;
+    private final NftUnforwardedFlows stuck;
     private boolean active;
     private long checkedFirewall;
     private long pausedUntil = Long.MIN_VALUE;
@@ -47,7 +47,7 @@ final class PodForwardingCheck implements HostCheck {
         this.host = host;
         this.firewall = firewall;
         this.millis = millis;
-        this.stuck = new NftStuckFlows(host);
+        this.stuck = new NftUnforwardedFlows(host);
     }
 
     @Override

@@ -5,8 +5,8 @@ package io.selvedge.node.health;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.nft.DropExplainer;
 import io.selvedge.driver.nft.LegacyIptables;
-import io.selvedge.driver.nft.NftBlockedPorts;
-import io.selvedge.driver.nft.NftBlockedPorts.PodPort;
+import io.selvedge.driver.nft.NftBlockedPortRecorder;
+import io.selvedge.driver.nft.NftBlockedPortRecorder.PodPort;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.IpResource;
@@ -71,7 +71,7 @@ final class PublishedPortCheck implements HostCheck {
     }
 
     @Nullable Problem run(String bridge) throws IOException {
-        var ports = new NftBlockedPorts(host, bridge);
+        var ports = new NftBlockedPortRecorder(host, bridge);
         long revision = firewall.getAsLong();
         if (revision != checkedFirewall) {
             // Only the ports that were already reported are forgotten. Any other drop may be the

@@ -5,9 +5,9 @@ package io.selvedge.node.health;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.nft.DropExplainer;
 import io.selvedge.driver.nft.LegacyIptables;
-import io.selvedge.driver.nft.NftAlarm;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.FlowResult;
+import io.selvedge.driver.nft.NftQuotaAlarm;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.plan.HostNetworkSettings;
@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds the firewall chain of another program that drops the traffic that a connector relays
  * between edges, or between edges and other cloud nodes. The connector's own probes cannot detect
- * these drops, because they are not relayed. The trace starts when the {@link NftAlarm#UNRELAYED}
- * alarm fires, and runs for as long as the probes are dropped.
+ * these drops, because they are not relayed. The trace starts when the {@link
+ * NftQuotaAlarm#UNRELAYED} alarm fires, and runs for as long as the probes are dropped.
  */
 public record RelayDropTracer(CommandRunner host, ActiveProblems problems) implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(RelayDropTracer.class);

@@ -2,19 +2,19 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.install;
 
-import io.selvedge.driver.AttachmentSource;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
+import io.selvedge.driver.PodAttachmentSource;
 import io.selvedge.driver.cni.CniDriver;
 import io.selvedge.driver.fabedge.FabEdgeMigrator;
 import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.driver.ip.PathRouteDriver;
-import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.ipsec.CharonDaemon;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.ipsec.EspBackend;
-import io.selvedge.driver.nft.BootFilter;
 import io.selvedge.driver.nft.BootFilterDriver;
+import io.selvedge.driver.nft.BootPacketFilter;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.Nftables;
 import io.selvedge.driver.nft.policy.NftPolicyTable;
@@ -62,7 +62,7 @@ public final class HostInstaller {
                         identity.subject(),
                         View.of(decoded, identity.root()),
                         settings.hostConfig(identity.grant().roles()));
-        return BootFilter.of(plan).values().stream()
+        return BootPacketFilter.of(plan).values().stream()
                 .map(planned -> planned.resource().script())
                 .findFirst()
                 .orElseThrow(() ->
@@ -109,7 +109,7 @@ public final class HostInstaller {
             }
         }
         clear(new PathRouteDriver(host));
-        var probe = new ProbeNamespace(host, settings.probeNamespace());
+        var probe = new ProbePodNamespace(host, settings.probeNamespace());
         clear(new IpDriver(host, new TreeSet<>(), new TreeSet<>(), probe));
         probe.remove();
         new SysctlBackup(data).restore();
@@ -125,7 +125,7 @@ public final class HostInstaller {
         }
         delete(settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK));
         delete(settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK + ".released"));
-        delete(settings.cniIpamDir().resolve(AttachmentSource.DIRECTORY));
+        delete(settings.cniIpamDir().resolve(PodAttachmentSource.DIRECTORY));
     }
 
     /** Deletes a file, or a directory with all its content. Symbolic links are not followed. */

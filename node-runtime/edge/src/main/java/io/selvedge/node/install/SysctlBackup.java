@@ -3,7 +3,7 @@
 package io.selvedge.node.install;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.driver.ip.ConntrackTable;
+import io.selvedge.driver.ip.ConntrackUsage;
 import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
@@ -65,7 +65,7 @@ public record SysctlBackup(Path dataDir) {
         Stream.of(
                         HostNetworkSettings.sysctls(),
                         INDIRECT_SYSCTLS,
-                        ConntrackTable.SETTINGS.keySet(),
+                        ConntrackUsage.SETTINGS.keySet(),
                         IpDriver.settingsOf(bridge))
                 .flatMap(Collection::stream)
                 .forEach(name -> settings.add(PROC_SYS.resolve(name.replace('.', '/'))));
@@ -104,7 +104,7 @@ public record SysctlBackup(Path dataDir) {
      */
     private static boolean isForeignValue(Path setting, String value) {
         var own =
-                ConntrackTable.SETTINGS.get(
+                ConntrackUsage.SETTINGS.get(
                         PROC_SYS.relativize(setting).toString().replace('/', '.'));
         return own != null
                 ? !value.equals(own.toString())

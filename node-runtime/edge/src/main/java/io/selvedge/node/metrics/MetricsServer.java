@@ -5,7 +5,7 @@ package io.selvedge.node.metrics;
 import static io.selvedge.model.EnumNames.lower;
 
 import io.selvedge.node.status.DnsServerState;
-import io.selvedge.node.status.OwnHealth;
+import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.socket.LineServer;
@@ -77,7 +77,7 @@ public final class MetricsServer implements AutoCloseable {
         cloudPods =
                 Thread.ofVirtual()
                         .name("metrics-address")
-                        .start(new CloudPodListener(statusRegistry, port, handler));
+                        .start(new CloudPodMetricsListener(statusRegistry, port, handler));
     }
 
     /** Returns whether a line is an HTTP request line. */
@@ -95,7 +95,7 @@ public final class MetricsServer implements AutoCloseable {
         return switch (message[1].replaceFirst("\\?.*", "")) {
             case "/metrics" -> answer("200 OK", PrometheusWriter.CONTENT_TYPE, metrics());
             case "/healthz" -> answer(hung.get());
-            case "/readyz" -> answer(OwnHealth.of(statusRegistry));
+            case "/readyz" -> answer(LocalNodeHealth.of(statusRegistry));
             default ->
                     answer(
                             "404 Not Found",
@@ -127,7 +127,7 @@ public final class MetricsServer implements AutoCloseable {
                                 + "\n");
     }
 
-    private String answer(OwnHealth own) {
+    private String answer(LocalNodeHealth own) {
         var label = lower(own.health()) + "\n";
         if (own.health() == PathHealth.HEALTHY) {
             return statusRegistry.dnsState() instanceof DnsServerState.Starting

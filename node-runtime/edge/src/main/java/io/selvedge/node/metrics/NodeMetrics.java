@@ -7,7 +7,7 @@ import io.selvedge.dns.resolve.DnsCounters;
 import io.selvedge.dns.resolve.DnsResponseSource;
 import io.selvedge.dns.resolve.UpstreamServers;
 import io.selvedge.dns.server.ResolvConfReader;
-import io.selvedge.driver.ip.ConntrackTable;
+import io.selvedge.driver.ip.ConntrackUsage;
 import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.model.Cidr;
@@ -15,8 +15,8 @@ import io.selvedge.model.EnumNames;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.DriverOperationCounter;
+import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.node.status.OwnHealth;
 import io.selvedge.node.status.QueueStats;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.PathHealth;
@@ -70,7 +70,7 @@ public record NodeMetrics(
         tunnels(text);
         host(text);
         gossip(text);
-        ClusterMetrics.write(text, statusRegistry, Instant.now());
+        RemoteClusterMetrics.write(text, statusRegistry, Instant.now());
         translatedPackets(text);
         intent(text);
         dns(text);
@@ -87,7 +87,8 @@ public record NodeMetrics(
     private void node(PrometheusWriter text) {
         text.family(Metric.HEALTH);
         addAll(text, PathHealth.values(), Map.of(statusRegistry.health(), 1L));
-        text.family(Metric.READY).add(OwnHealth.of(statusRegistry).health() == PathHealth.HEALTHY);
+        text.family(Metric.READY)
+                .add(LocalNodeHealth.of(statusRegistry).health() == PathHealth.HEALTHY);
         text.family(Metric.FAULT);
         statusRegistry.problems().faults().keySet().forEach(part -> text.add(1, part));
         text.family(Metric.UPTIME_SECONDS);
@@ -146,7 +147,7 @@ public record NodeMetrics(
         if (dropped.getOrDefault("pair", NONE).packets() > 0) {
             deniedPackets().forEach((pair, packets) -> text.add(packets, pair.from(), pair.to()));
         }
-        var conntrack = Optional.ofNullable(ConntrackTable.read());
+        var conntrack = Optional.ofNullable(ConntrackUsage.read());
         text.family(Metric.CONNTRACK_ENTRIES);
         conntrack.ifPresent(table -> text.add(table.entries()));
         text.family(Metric.CONNTRACK_ENTRIES_LIMIT);

@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import io.selvedge.driver.icmp.EchoFormat;
+import io.selvedge.driver.icmp.EchoRequestFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
-import io.selvedge.driver.icmp.IcmpPinger.Series;
+import io.selvedge.driver.icmp.IcmpPinger.PingSeries;
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.ClusterProbe;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.PathEstimator;
 import io.selvedge.paths.PathQuality;
+import io.selvedge.paths.RemoteClusterProbeKind;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -60,10 +60,10 @@ public final class IcmpProber implements Prober {
     private static final int RECOVERY_REPLIES = 10;
 
     private final IcmpPinger pinger;
-    private final EchoFormat format;
+    private final EchoRequestFormat format;
     private final Purpose purpose;
     private final Listener listener;
-    private final ProbeRate probeRate;
+    private final ProbeRateController probeRate;
     private final Runnable onFastMode = this::wake;
 
     /** The arguments of the last call of {@link #watch}. */
@@ -107,9 +107,10 @@ public final class IcmpProber implements Prober {
         /** Checks pod traffic within the cloud, where probes use no tunnel and are cheap. */
         IN_CLOUD(500, 400),
         /** Checks a path to a remote cluster on which pod traffic depends, at a constant rate. */
-        CLUSTER(ClusterProbe.FAST.periodMillis(), ClusterProbe.TIMEOUT_MILLIS),
+        CLUSTER(RemoteClusterProbeKind.FAST.periodMillis(), RemoteClusterProbeKind.TIMEOUT_MILLIS),
         /** Checks any other tunnel to a remote cluster, at a constant rate. */
-        IDLE_CLUSTER(ClusterProbe.SLOW.periodMillis(), ClusterProbe.TIMEOUT_MILLIS);
+        IDLE_CLUSTER(
+                RemoteClusterProbeKind.SLOW.periodMillis(), RemoteClusterProbeKind.TIMEOUT_MILLIS);
 
         private final int periodMillis;
         private final int idlePeriodMillis;
@@ -134,7 +135,7 @@ public final class IcmpProber implements Prober {
             return switch (this) {
                 case HEALTH -> 1;
                 case IN_CLOUD -> 10;
-                case PATH, CONNECTOR, CLUSTER, IDLE_CLUSTER -> Series.ENDLESS;
+                case PATH, CONNECTOR, CLUSTER, IDLE_CLUSTER -> PingSeries.ENDLESS;
             };
         }
 
@@ -169,9 +170,9 @@ public final class IcmpProber implements Prober {
             int tos,
             Purpose purpose,
             Listener listener,
-            ProbeRate probeRate) {
+            ProbeRateController probeRate) {
         this.pinger = pinger;
-        this.format = new EchoFormat(source, tos, 0, false);
+        this.format = new EchoRequestFormat(source, tos, 0, false);
         this.purpose = purpose;
         this.listener = listener;
         this.probeRate = probeRate;
@@ -248,7 +249,8 @@ public final class IcmpProber implements Prober {
         if (!fast.isEmpty()) {
             int period = fastMillis();
             int timeout = purpose.fastTimeoutMillis(period);
-            var burst = new Series(format, fast, ProbeRate.BURST_PROBES, period, timeout);
+            var burst =
+                    new PingSeries(format, fast, ProbeRateController.BURST_PROBES, period, timeout);
             current = new SeriesListener(true, period);
             stopSeries = pinger.start(burst, failing ? delayMillis : 0, current);
             return;
@@ -258,7 +260,7 @@ public final class IcmpProber implements Prober {
         extended.clear();
         if (!alwaysProbed.isEmpty()) {
             var series =
-                    new Series(
+                    new PingSeries(
                             format,
                             List.copyOf(alwaysProbed),
                             purpose.roundsPerFlow(),
@@ -371,13 +373,13 @@ public final class IcmpProber implements Prober {
                 && isUndecided(address)
                 && repeated.size() < MAX_REPEATED
                 && repeated.add(address)) {
-            var single = new Series(format, List.of(address), 1, 0, purpose.timeoutMillis);
+            var single = new PingSeries(format, List.of(address), 1, 0, purpose.timeoutMillis);
             var _ = pinger.start(single, 0, new SeriesListener(false, 0));
         }
     }
 
     /** Receives the results of one series. */
-    private final class SeriesListener implements IcmpPinger.AdaptiveListener {
+    private final class SeriesListener implements IcmpPinger.AdaptiveTimeoutListener {
         private final boolean fast;
         private final int periodMillis;
 
@@ -398,7 +400,7 @@ public final class IcmpProber implements Prober {
          * no callback for a loss that occurs while fast mode is already active.
          */
         @Override
-        public void onEcho(IcmpPinger.Echo echo) {
+        public void onEcho(IcmpPinger.EchoResult echo) {
             boolean isCurrent = equals(current);
             failing &= !isCurrent;
             repeated.remove(echo.target());
@@ -410,7 +412,9 @@ public final class IcmpProber implements Prober {
             }
             // The next burst must not wait for the slowest address, or the others would miss it.
             boolean endsBurst =
-                    fast && echo.isAnswered() && echo.round() == ProbeRate.BURST_PROBES - 1;
+                    fast
+                            && echo.isAnswered()
+                            && echo.round() == ProbeRateController.BURST_PROBES - 1;
             if (!equals(current)) {
                 return;
             }
@@ -420,7 +424,7 @@ public final class IcmpProber implements Prober {
         }
 
         @Override
-        public void onLateReply(IcmpPinger.Echo echo) {
+        public void onLateReply(IcmpPinger.EchoResult echo) {
             if (watched.contains(echo.target())) {
                 answered(echo.target(), echo.millis());
             }

@@ -11,9 +11,6 @@ import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.FlightRecorder;
-import io.selvedge.paths.ClusterPath;
-import io.selvedge.paths.ClusterPathDecision;
-import io.selvedge.paths.ClusterProbe;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.ObservedPaths;
@@ -21,17 +18,20 @@ import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathDecision;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.PeerPath.State;
+import io.selvedge.paths.RemoteClusterPath;
+import io.selvedge.paths.RemoteClusterPathDecision;
+import io.selvedge.paths.RemoteClusterProbeKind;
 import io.selvedge.paths.RemoteEdgePath;
 import io.selvedge.paths.RemoteEdgeReporter;
 import io.selvedge.paths.SaListDebouncer;
 import io.selvedge.paths.StunResult;
-import io.selvedge.paths.liveness.ProbeLog;
-import io.selvedge.paths.select.ClusterPathSelector;
+import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.select.PathSelector;
+import io.selvedge.paths.select.RemoteClusterPathSelector;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpResource;
-import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.PeerPlan.IkeDaemon;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
@@ -104,10 +104,10 @@ public final class PathController implements AutoCloseable {
             Consumer<NodeInput> core,
             ProberFactory probers,
             ProberFactory connectorProbers,
-            Function<ClusterProbe, ProberFactory> clusterProbers,
+            Function<RemoteClusterProbeKind, ProberFactory> clusterProbers,
             IkeProberFactory ikeProbers,
             Function<Consumer<StunResult>, NatTraversal> traversals,
-            PodActivity activity,
+            PodTrafficIdleTracker activity,
             InstantSource clock) {}
 
     private final Dependencies deps;
@@ -116,9 +116,9 @@ public final class PathController implements AutoCloseable {
     private final Map<RecordType, Payload> published = new HashMap<>();
     private final PathSelector logic;
     private final PathProbes probes;
-    private final ClusterPathSelector clusters = new ClusterPathSelector();
-    private final ClusterProbers clusterProbers;
-    private SortedMap<String, ClusterPath> clusterPaths = new TreeMap<>();
+    private final RemoteClusterPathSelector clusters = new RemoteClusterPathSelector();
+    private final RemoteClusterProbers clusterProbers;
+    private SortedMap<String, RemoteClusterPath> clusterPaths = new TreeMap<>();
     private Set<IpAddress> remoteConnectors = Set.of();
     private boolean clusterPathChanged;
     private @Nullable Plan plan;
@@ -132,8 +132,8 @@ public final class PathController implements AutoCloseable {
     private SortedMap<String, PeerPath> paths = new TreeMap<>();
     private @Nullable Collection<? extends HostResource> routes;
     private @Nullable SortedSet<String> appliedRoutes;
-    private final Map<Daemon, SaListDebouncer> debouncers = new EnumMap<>(Daemon.class);
-    private final Set<Daemon> unavailable = EnumSet.noneOf(Daemon.class);
+    private final Map<IkeDaemon, SaListDebouncer> debouncers = new EnumMap<>(IkeDaemon.class);
+    private final Set<IkeDaemon> unavailable = EnumSet.noneOf(IkeDaemon.class);
     private long routesCheckedAt;
 
     /** Whether the next tick must come at the normal interval. */
@@ -153,11 +153,11 @@ public final class PathController implements AutoCloseable {
             Dependencies deps, LongSupplier millis, Consumer<BooleanSupplier> mailbox) {
         this.deps = deps;
         this.millis = millis;
-        var log = new ProbeLog();
+        var log = new ProbeReplyLog();
         this.logic = new PathSelector(log);
         this.probes = new PathProbes(deps, logic, log, millis, mailbox);
         this.clusterProbers =
-                new ClusterProbers(
+                new RemoteClusterProbers(
                         deps.clusterProbers(),
                         (kind, address, answered) -> {
                             long at = millis.getAsLong();
@@ -182,7 +182,7 @@ public final class PathController implements AutoCloseable {
     }
 
     /** Returns the path to each remote cluster as of the last reconciliation, by name. */
-    public SortedMap<String, ClusterPath> clusterPaths() {
+    public SortedMap<String, RemoteClusterPath> clusterPaths() {
         return clusterPaths;
     }
 
@@ -284,7 +284,8 @@ public final class PathController implements AutoCloseable {
             if (!decision.unresponsive().isEmpty()
                     || !decision.abandoned().isEmpty()
                     || logic.activeConnector() == null
-                    || decision.actions().stream().anyMatch(PathAction.Widen.class::isInstance)) {
+                    || decision.actions().stream()
+                            .anyMatch(PathAction.AddTransitSa.class::isInstance)) {
                 deps.activity().record();
             }
             probes.applyDecision(decision, all);
@@ -329,7 +330,7 @@ public final class PathController implements AutoCloseable {
         traversal.close();
     }
 
-    private void applyClusterDecision(ClusterPathDecision decision, Plan current) {
+    private void applyClusterDecision(RemoteClusterPathDecision decision, Plan current) {
         clusterProbers.watch(current.clusterPaths().controlAddress(), decision.probes());
         clusterPaths = Collections.unmodifiableSortedMap(decision.paths());
         var report = decision.report();
@@ -382,7 +383,7 @@ public final class PathController implements AutoCloseable {
         if (current.peers().values().stream()
                 .anyMatch(peer ->
                         peer.bypassesWorker() != decision.workerBypassed().contains(peer.peer()))) {
-            deps.core().accept(new NodeInput.WorkersUnreachable(decision.workerBypassed()));
+            deps.core().accept(new NodeInput.IkeWorkersUnreachable(decision.workerBypassed()));
         }
     }
 
@@ -405,8 +406,8 @@ public final class PathController implements AutoCloseable {
     private ObservedPaths observe() throws IOException {
         var installed = routes == null ? deps.routes().observe() : routes;
         routes = installed;
-        var relay = listSas(Daemon.RELAY, deps.relay());
-        var direct = listSas(Daemon.DIRECT, deps.direct());
+        var relay = listSas(IkeDaemon.RELAY, deps.relay());
+        var direct = listSas(IkeDaemon.DIRECT, deps.direct());
         return new ObservedPaths(relay, direct, installed);
     }
 
@@ -415,7 +416,8 @@ public final class PathController implements AutoCloseable {
      * Continuing with the last known SAs keeps the other daemon's paths reconciled. This is safe
      * because probes still detect broken paths, and the IPsec driver reports the daemon's failure.
      */
-    private List<IkeSa> listSas(Daemon daemon, @Nullable IpsecBackend backend) throws IOException {
+    private List<IkeSa> listSas(IkeDaemon daemon, @Nullable IpsecBackend backend)
+            throws IOException {
         if (backend == null) {
             return List.of();
         }
@@ -435,7 +437,7 @@ public final class PathController implements AutoCloseable {
         }
     }
 
-    private void markUnavailable(Daemon daemon, IOException failure) {
+    private void markUnavailable(IkeDaemon daemon, IOException failure) {
         if (unavailable.add(daemon)) {
             LOG.atWarn().log("the {} IKE daemon is unavailable: {}", daemon, failure.getMessage());
             deps.core().accept(new NodeInput.DriftSuspected());
@@ -498,8 +500,9 @@ public final class PathController implements AutoCloseable {
         try {
             switch (action) {
                 case PathAction.Initiate(_, var connection, _) -> backend.initiate(connection);
-                case PathAction.Widen(_, var connection, _) -> backend.initiateTransit(connection);
-                case PathAction.Prefer(_, var child, _, _) -> backend.rekey(child);
+                case PathAction.AddTransitSa(_, var connection, _) ->
+                        backend.initiateTransit(connection);
+                case PathAction.Rekey(_, var child, _, _) -> backend.rekey(child);
                 case PathAction.Terminate(_, var id, _, _) -> backend.terminate(id);
             }
         } catch (IOException failed) {

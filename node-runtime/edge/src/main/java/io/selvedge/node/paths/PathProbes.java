@@ -5,11 +5,11 @@ package io.selvedge.node.paths;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.PathDecision;
-import io.selvedge.paths.liveness.ProbeLog;
+import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.select.PathSelector;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.PeerPlan.Daemon;
+import io.selvedge.plan.PeerPlan.IkeDaemon;
 import io.selvedge.plan.Plan;
 import java.util.HashMap;
 import java.util.List;
@@ -44,7 +44,7 @@ final class PathProbes implements AutoCloseable {
 
     private final PathController.Dependencies deps;
     private final PathSelector logic;
-    private final ProbeLog log;
+    private final ProbeReplyLog log;
     private final LongSupplier millis;
     private final Consumer<BooleanSupplier> mailbox;
     private final IkeProber ikeProber;
@@ -77,7 +77,7 @@ final class PathProbes implements AutoCloseable {
     PathProbes(
             PathController.Dependencies deps,
             PathSelector logic,
-            ProbeLog log,
+            ProbeReplyLog log,
             LongSupplier millis,
             Consumer<BooleanSupplier> mailbox) {
         this.deps = deps;
@@ -151,7 +151,7 @@ final class PathProbes implements AutoCloseable {
         directPaths =
                 current.peers().values().stream()
                         .filter(peer ->
-                                peer.daemon() == Daemon.DIRECT
+                                peer.daemon() == IkeDaemon.DIRECT
                                         && !peer.isRemoteEdge()
                                         && logic.usesDirectPath(peer))
                         .map(PeerPlan::address)
@@ -171,7 +171,7 @@ final class PathProbes implements AutoCloseable {
             unresponsive = decision.unresponsive();
             probedPeers = decision.probedPeers();
             updateTargets(current);
-            suspects.retainAll(addresses(current, Daemon.RELAY));
+            suspects.retainAll(addresses(current, IkeDaemon.RELAY));
             if (relayProber != null && !suspects.isEmpty()) {
                 relayProber.probeFast(suspects);
             }
@@ -202,11 +202,12 @@ final class PathProbes implements AutoCloseable {
             relayProber = deps.probers().open(source, 0, new PathListener());
             directProber = deps.probers().open(source, IpResource.PROBE_TOS, new PathListener());
             relayedProber =
-                    deps.probers().open(source, IpResource.RELAY_PROBE_TOS, new RelayedListener());
+                    deps.probers()
+                            .open(source, IpResource.RELAY_PROBE_TOS, new RelayedReplyListener());
         }
-        var peers = addresses(next, Daemon.DIRECT);
+        var peers = addresses(next, IkeDaemon.DIRECT);
         directProber.watch(peers, intersection(peers, probedPeers));
-        var relays = addresses(next, Daemon.RELAY);
+        var relays = addresses(next, IkeDaemon.RELAY);
         var probed = deps.direct() == null ? intersection(relays, unresponsive) : relays;
         watchRemoteEdges(next);
         relayProber.watch(probed, probed);
@@ -272,7 +273,7 @@ final class PathProbes implements AutoCloseable {
         return intersection;
     }
 
-    private static SortedSet<IpAddress> addresses(Plan plan, Daemon daemon) {
+    private static SortedSet<IpAddress> addresses(Plan plan, IkeDaemon daemon) {
         return plan.peers().values().stream()
                 .filter(peer -> peer.daemon() == daemon && !peer.isRemoteEdge())
                 .map(PeerPlan::address)
@@ -298,7 +299,7 @@ final class PathProbes implements AutoCloseable {
     }
 
     /** Receives the replies that peers send through the relay. */
-    private final class RelayedListener implements IcmpProber.Listener {
+    private final class RelayedReplyListener implements IcmpProber.Listener {
         @Override
         public void answered(IpAddress peer, double roundTrip) {
             mailbox.accept(() -> {

@@ -60,7 +60,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     public record SetPathMtu(IpAddress peer, int mtu) implements Command {}
 
     /** Reports the result of a health probe to the pod network behind a connector. */
-    public record PodsProbed(IpAddress connector, boolean answered) implements Command {}
+    public record PodNetworkProbed(IpAddress connector, boolean answered) implements Command {}
 
     /** Delivers a probe result as a task that returns whether a reconciliation is needed. */
     private record ProbeResult(BooleanSupplier task) implements Command {}
@@ -136,7 +136,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
                 .onMessage(RecheckRoutes.class, _ -> onRecheck())
                 .onMessage(RecheckPath.class, this::onRecheck)
                 .onMessage(SetPathMtu.class, this::onSetPathMtu)
-                .onMessage(PodsProbed.class, this::onPodsProbed)
+                .onMessage(PodNetworkProbed.class, this::onPodsProbed)
                 .onMessage(Tick.class, _ -> onTick())
                 .onSignal(PreRestart.class, _ -> stop())
                 .onSignal(PostStop.class, _ -> stop())
@@ -202,7 +202,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
         return reconcile();
     }
 
-    private Behavior<Command> onPodsProbed(PodsProbed probe) {
+    private Behavior<Command> onPodsProbed(PodNetworkProbed probe) {
         controller.podsProbed(probe.connector(), probe.answered());
         return wakeUnlessIdle();
     }
@@ -247,8 +247,8 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
                 paths.values().stream().filter(path -> path.state() == PeerPath.State.UP).count();
         throttle.recordPoll(connector ? established : 0, startedAt, millis.getAsLong());
         statusRegistry.publish(
-                new StatusRegistry.Paths(paths, succeeded && established == paths.size()));
-        statusRegistry.publish(new StatusRegistry.Clusters(controller.clusterPaths()));
+                new StatusRegistry.PeerPaths(paths, succeeded && established == paths.size()));
+        statusRegistry.publish(new StatusRegistry.RemoteClusterPaths(controller.clusterPaths()));
     }
 
     private Behavior<Command> stop() {

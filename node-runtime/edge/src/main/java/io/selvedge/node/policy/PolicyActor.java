@@ -10,7 +10,7 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
-import io.selvedge.driver.AttachmentSource;
+import io.selvedge.driver.PodAttachmentSource;
 import io.selvedge.driver.PodSource;
 import io.selvedge.driver.PolicyTable;
 import io.selvedge.model.Problem;
@@ -60,7 +60,7 @@ public final class PolicyActor extends AbstractBehavior<PolicyActor.Command> {
     private record Reconcile() implements Command {}
 
     /** The access to the host's rules and ports. */
-    public interface Host {
+    public interface HostAccess {
         /**
          * Opens the policy table. The callbacks run on any thread.
          *
@@ -69,12 +69,12 @@ public final class PolicyActor extends AbstractBehavior<PolicyActor.Command> {
          */
         PolicyTable openTable(Runnable touched, Runnable portsChanged) throws IOException;
 
-        AttachmentSource openAttachments() throws IOException;
+        PodAttachmentSource openAttachments() throws IOException;
     }
 
     /** The dependencies of the {@link PolicyActor}. */
     public record Dependencies(
-            Host host,
+            HostAccess host,
             PodWatch pods,
             DriverOperationCounter ledger,
             StatusRegistry statusRegistry,
@@ -83,7 +83,7 @@ public final class PolicyActor extends AbstractBehavior<PolicyActor.Command> {
     private final TimerScheduler<Command> timers;
     private final Dependencies deps;
     private final PolicyTable table;
-    private final AttachmentSource attachments;
+    private final PodAttachmentSource attachments;
     private final PolicyController controller;
     private final Consumer<PodSource.@Nullable Snapshot> podListener;
     private final AtomicBoolean touched = new AtomicBoolean();

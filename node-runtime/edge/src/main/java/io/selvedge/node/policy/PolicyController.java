@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.policy;
 
-import io.selvedge.driver.AttachmentSource;
+import io.selvedge.driver.PodAttachmentSource;
 import io.selvedge.driver.PodSource;
 import io.selvedge.driver.PolicyTable;
 import io.selvedge.model.Backoff;
@@ -20,12 +20,12 @@ import io.selvedge.node.status.PolicyState.Mode;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.Conflist;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.policy.GatewaySubstitutionFinder;
 import io.selvedge.plan.policy.PodAttachment;
 import io.selvedge.plan.policy.PodResolver;
 import io.selvedge.plan.policy.PolicyChange;
 import io.selvedge.plan.policy.PolicyCompiler;
 import io.selvedge.plan.policy.PolicyInputs;
-import io.selvedge.plan.policy.SubstitutionFinder;
 import io.selvedge.plan.service.RunningPod;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.trust.View;
@@ -96,8 +96,8 @@ public final class PolicyController {
     private static final Logger LOG = LoggerFactory.getLogger(PolicyController.class);
 
     private final Dependencies deps;
-    private final PortTracker tracker;
-    private final SubstitutionFinder substitutions = new SubstitutionFinder();
+    private final BridgePortTracker tracker;
+    private final GatewaySubstitutionFinder substitutions = new GatewaySubstitutionFinder();
 
     /** The ports that are open, or that open with the next transaction. */
     private final Set<String> open = new HashSet<>();
@@ -147,7 +147,7 @@ public final class PolicyController {
      */
     public record Dependencies(
             PolicyTable table,
-            AttachmentSource attachments,
+            PodAttachmentSource attachments,
             DriverOperationCounter ledger,
             StatusRegistry statusRegistry,
             Consumer<NodeInput> core,
@@ -156,7 +156,7 @@ public final class PolicyController {
 
     public PolicyController(Dependencies deps) {
         this.deps = deps;
-        this.tracker = new PortTracker(deps.attachments());
+        this.tracker = new BridgePortTracker(deps.attachments());
         deps.ledger().register(COMPONENT);
     }
 

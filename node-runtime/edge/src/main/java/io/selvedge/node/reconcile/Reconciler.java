@@ -4,8 +4,8 @@ package io.selvedge.node.reconcile;
 
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.ActiveProblems;
+import io.selvedge.node.status.ComponentHeartbeats;
 import io.selvedge.node.status.DriverOperationCounter;
-import io.selvedge.node.status.Heartbeats;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.Plan;
@@ -44,20 +44,20 @@ public final class Reconciler {
     private final List<ReconcileStage<?>> stages;
     private final DriverOperationCounter ledger;
     private final ActiveProblems problems;
-    private final Heartbeats heartbeats;
+    private final ComponentHeartbeats heartbeats;
     private final InstantSource clock;
 
     /** The recent repairs of each stage, oldest first. */
-    private final Map<String, Deque<Repair>> repairs = new HashMap<>();
+    private final Map<String, Deque<DriftRepair>> repairs = new HashMap<>();
 
-    private record Repair(String resource, Instant at) {}
+    private record DriftRepair(String resource, Instant at) {}
 
     /** Creates a reconciler that runs the stages in the given order. */
     public Reconciler(
             List<ReconcileStage<?>> stages,
             DriverOperationCounter ledger,
             ActiveProblems problems,
-            Heartbeats heartbeats,
+            ComponentHeartbeats heartbeats,
             InstantSource clock) {
         this.heartbeats = heartbeats;
         this.stages = List.copyOf(stages);
@@ -157,7 +157,7 @@ public final class Reconciler {
         recent.removeIf(
                 each -> Duration.between(each.at(), now).abs().compareTo(REPAIR_WINDOW) > 0);
         if (resource != null) {
-            recent.add(new Repair(resource, now));
+            recent.add(new DriftRepair(resource, now));
         }
         var last = recent.isEmpty() ? "" : recent.getLast().resource();
         long count = recent.stream().filter(each -> each.resource().equals(last)).count();

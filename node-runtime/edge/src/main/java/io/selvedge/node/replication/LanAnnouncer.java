@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.replication;
 
-import io.selvedge.driver.lan.LanCipher;
+import io.selvedge.driver.lan.LanAnnouncementCipher;
 import io.selvedge.driver.lan.LanSocket;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
@@ -31,7 +31,7 @@ final class LanAnnouncer implements AutoCloseable {
     private final NodeIdentity identity;
     private final Consumer<Bytes> onAnnouncement;
     private SortedSet<IkeKey> audience = Collections.emptySortedSet();
-    private @Nullable LanCipher cipher;
+    private @Nullable LanAnnouncementCipher cipher;
     private @Nullable LanSocket socket;
     private boolean warned;
 
@@ -77,7 +77,7 @@ final class LanAnnouncer implements AutoCloseable {
                                 lanSettings.port(), settings.managedDevices(), onAnnouncement);
                 if (cipher == null) {
                     cipher =
-                            LanCipher.of(identity.ikeKey(), new SecureRandom())
+                            LanAnnouncementCipher.of(identity.ikeKey(), new SecureRandom())
                                     .withRecipients(audience);
                 }
                 socket.cipher(cipher);

@@ -12,7 +12,7 @@ import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterAdmission;
+import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Problem;
@@ -25,7 +25,7 @@ import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.store.FileRecordStore;
-import io.selvedge.node.store.SequenceFile;
+import io.selvedge.node.store.ReservedVersionFile;
 import io.selvedge.node.timer.AdaptiveTicker;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
@@ -96,16 +96,17 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
      * A gossip datagram received from a fabric address, with its arrival time according to {@link
      * MonotonicClock#nowMillis}.
      */
-    record Incoming(IpAddress from, Bytes datagram, long at) implements Command {}
+    record DatagramReceived(IpAddress from, Bytes datagram, long at) implements Command {}
 
     /** A gossip datagram that arrived at this connector's control address. */
-    private record RemoteIncoming(IpAddress from, Bytes datagram) {}
+    private record RemoteClusterDatagramReceived(IpAddress from, Bytes datagram) {}
 
     /**
      * Signals that a queue of datagrams from other clusters is not empty. The message refers to the
      * queue because the mailbox outlives a restart of the actor.
      */
-    private record RemoteQueued(FairQueue<Cidr, RemoteIncoming> queue) implements Command {}
+    private record RemoteClusterDatagramsQueued(
+            FairQueue<Cidr, RemoteClusterDatagramReceived> queue) implements Command {}
 
     /** An announcement received on the LAN. */
     private record AnnouncementReceived(Bytes announcement) implements Command {}
@@ -114,7 +115,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     public record Publish(Collection<SignedRecord> records) implements Command {}
 
     /** Publishes a payload in one of this node's own records. */
-    public record PublishOwn(Payload payload) implements Command {}
+    public record PublishLocalRecord(Payload payload) implements Command {}
 
     /** Sets all Services that this connector exports, by part name. */
     public record PublishExports(TrustedServices parts) implements Command {}
@@ -127,7 +128,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
             implements Command {}
 
     /** Updates the set of peers that are currently reachable. */
-    public record UpdateReachable(SortedSet<Subject> peers) implements Command {}
+    public record UpdateReachablePeers(SortedSet<Subject> peers) implements Command {}
 
     /** Updates the public endpoints from which a connector sees its peers connect, by peer. */
     public record EndpointsObserved(SortedMap<Subject, ObservedEndpoint> peers) implements Command {
@@ -159,7 +160,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     private final Subject self;
     private final FileRecordStore file;
     private final FileRecordStore policySnapshot;
-    private final SequenceFile versions;
+    private final ReservedVersionFile versions;
     private final StatusRegistry statusRegistry;
     private final AddressScanSchedule scans;
     private final Consumer<NodeInput> core;
@@ -205,7 +206,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
         this.self = identity.subject();
         this.file = file;
         this.policySnapshot = policySnapshot;
-        this.versions = SequenceFile.open(settings.dataDir().resolve("sequence"));
+        this.versions = ReservedVersionFile.open(settings.dataDir().resolve("sequence"));
         statusRegistry.registerQueue("gossip", datagrams::backlog);
         statusRegistry.registerQueue("lan", announcements::backlog);
         var actor = context.getSelf();
@@ -331,17 +332,19 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(Incoming.class, this::onDatagram)
+                .onMessage(DatagramReceived.class, this::onDatagram)
                 .onMessage(AnnouncementReceived.class, this::onAnnouncement)
                 .onMessage(GossipTick.class, _ -> onTick())
                 .onMessage(DebounceElapsed.class, _ -> publishView(replica.viewForPlanning()))
                 .onMessage(
                         Publish.class,
-                        publish -> handle(new ReplicaInput.Published(publish.records())))
+                        publish -> handle(new ReplicaInput.RecordsPublished(publish.records())))
                 .onMessage(
-                        PublishOwn.class,
+                        PublishLocalRecord.class,
                         own -> handle(new ReplicaInput.LocalRecordChanged(own.payload())))
-                .onMessage(RemoteQueued.class, queued -> onRemoteDatagram(queued.queue().take()))
+                .onMessage(
+                        RemoteClusterDatagramsQueued.class,
+                        queued -> onRemoteDatagram(queued.queue().take()))
                 .onMessage(
                         PublishExports.class,
                         exports -> handle(new ReplicaInput.ExportsChanged(exports.parts())))
@@ -353,14 +356,14 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                                                 remote.reachable())))
                 .onMessage(GetRecords.class, this::onGetRecords)
                 .onMessage(
-                        UpdateReachable.class,
+                        UpdateReachablePeers.class,
                         reach -> handle(new ReplicaInput.ReachablePeersChanged(reach.peers())))
                 .onMessage(
                         EndpointsObserved.class,
                         seen -> handle(new ReplicaInput.EndpointsObserved(seen.peers())))
                 .onMessage(
                         FellBackToRelay.class,
-                        left -> handle(new ReplicaInput.DirectPathLeft(left.peer())))
+                        left -> handle(new ReplicaInput.FellBackToRelay(left.peer())))
                 .onMessage(AddressAssigned.class, this::onAddressAssigned)
                 .onMessage(ScanUnderlay.class, _ -> onUnderlay())
                 .onSignal(PreRestart.class, _ -> release())
@@ -391,7 +394,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                                     datagrams.shed();
                                 } else if (datagrams.tryAcquire(from, datagram.size())) {
                                     actor.tell(
-                                            new Incoming(
+                                            new DatagramReceived(
                                                     from, datagram, MonotonicClock.nowMillis()));
                                 }
                             },
@@ -400,7 +403,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
         return this;
     }
 
-    private Behavior<Command> onDatagram(Incoming in) throws IOException {
+    private Behavior<Command> onDatagram(DatagramReceived in) throws IOException {
         datagrams.release(in.from(), in.datagram().size());
         traffic.received(in.datagram());
         if (datagrams.isTooLate(
@@ -423,7 +426,9 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
         var actor = getContext().getSelf();
         // Rate-limit on the socket's thread, so that a flood does not even wake this actor.
         var rates = new KeyedLimiter<Cidr>(FloodLimits.CLUSTER_GOSSIP_BYTES);
-        var queue = new FairQueue<Cidr, RemoteIncoming>(each -> actor.tell(new RemoteQueued(each)));
+        var queue =
+                new FairQueue<Cidr, RemoteClusterDatagramReceived>(
+                        each -> actor.tell(new RemoteClusterDatagramsQueued(each)));
         controlSocket =
                 GossipSocket.open(
                         address,
@@ -431,27 +436,29 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                         "cluster-gossip",
                         (from, datagram) -> {
                             var cluster = controlCidrOf(from);
-                            if (!ClusterAdmission.CONTROL_RANGE.contains(from)
+                            if (!ClusterSetAdmission.CONTROL_RANGE.contains(from)
                                     || !rates.tryTake(
                                             cluster,
                                             SignedDatagram.cost(datagram.size()),
                                             clock.instant())) {
                                 remoteDatagrams.shed();
                             } else if (remoteDatagrams.tryAcquire(cluster, datagram.size())) {
-                                queue.add(cluster, new RemoteIncoming(from, datagram));
+                                queue.add(
+                                        cluster, new RemoteClusterDatagramReceived(from, datagram));
                             }
                         },
                         statusRegistry.problems());
     }
 
     private static Cidr controlCidrOf(IpAddress address) {
-        return Cidr.of(address, ClusterAdmission.CONTROL_LENGTH);
+        return Cidr.of(address, ClusterSetAdmission.CONTROL_LENGTH);
     }
 
-    private Behavior<Command> onRemoteDatagram(RemoteIncoming in) throws IOException {
+    private Behavior<Command> onRemoteDatagram(RemoteClusterDatagramReceived in)
+            throws IOException {
         remoteDatagrams.release(controlCidrOf(in.from()), in.datagram().size());
         traffic.received(in.datagram());
-        return handle(new ReplicaInput.RemoteDatagram(in.from(), in.datagram()));
+        return handle(new ReplicaInput.RemoteClusterDatagram(in.from(), in.datagram()));
     }
 
     private Behavior<Command> onAnnouncement(AnnouncementReceived received) throws IOException {
@@ -541,10 +548,10 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                 }
                 case ReplicaEffect.Delete(var records) -> file.drop(records);
                 case ReplicaEffect.Send(var to, var datagram) -> send(socket, to, datagram);
-                case ReplicaEffect.SendRemote(var to, var datagram) ->
+                case ReplicaEffect.SendToRemoteCluster(var to, var datagram) ->
                         send(controlSocket, to, datagram);
                 case ReplicaEffect.BindControlAddress(var address) -> bindControlAddress(address);
-                case ReplicaEffect.Announce(var announcement) -> lan.announce(announcement);
+                case ReplicaEffect.AnnounceOnLan(var announcement) -> lan.announce(announcement);
                 case ReplicaEffect.ViewUpdated(var view) -> onViewChanged(view);
                 case ReplicaEffect.SavePolicySnapshot(var added, var removed) -> {
                     policySnapshot.append(added);
@@ -556,7 +563,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                         core.accept(new NodeInput.ServicesUpdated(services));
                 case ReplicaEffect.ExportsUpdated(var exports) ->
                         core.accept(new NodeInput.ExportsUpdated(exports));
-                case ReplicaEffect.PeerLeftDirectPath(var peer) ->
+                case ReplicaEffect.PeerFellBackToRelay(var peer) ->
                         core.accept(new NodeInput.PeerFellBackToRelay(peer));
                 case ReplicaEffect.Rejected(var from, var cause, var detail) -> {
                     LOG.atDebug()
@@ -650,9 +657,10 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                 grant != null
                         && grant.payload().roles().contains(Role.CLOUD)
                         && replica.view().grants().size() == 1;
-        statusRegistry.publish(new StatusRegistry.ClusterRejections(replica.clusterRejections()));
         statusRegistry.publish(
-                new StatusRegistry.Replication(
+                new StatusRegistry.RemoteClusterRejections(replica.clusterRejections()));
+        statusRegistry.publish(
+                new StatusRegistry.ReplicationStatus(
                         grant == null ? null : grant.payload(),
                         records.digests(),
                         endpoint && (alone || replica.isInSync()),

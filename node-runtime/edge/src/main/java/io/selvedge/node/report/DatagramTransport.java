@@ -19,7 +19,7 @@ public interface DatagramTransport extends AutoCloseable {
 
     /** A factory for transports. */
     @FunctionalInterface
-    interface Opener {
+    interface Factory {
         /**
          * Opens a transport that listens on a fabric address of this host.
          *

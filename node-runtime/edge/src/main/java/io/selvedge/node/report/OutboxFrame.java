@@ -5,7 +5,7 @@ package io.selvedge.node.report;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.report.OutboxLine;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.ReportCodec;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -63,7 +63,7 @@ record OutboxFrame(@Nullable OutboxLine line, int size) {
 
     private static byte[] body(OutboxLine line) {
         return switch (line) {
-            case OutboxLine.Head(long epoch, long last, var hlc) ->
+            case OutboxLine.Header(long epoch, long last, var hlc) ->
                     fixed(KIND_HEAD, epoch, last, 12)
                             .putLong(hlc.millis())
                             .putInt(hlc.count())
@@ -89,7 +89,7 @@ record OutboxFrame(@Nullable OutboxLine line, int size) {
             var line =
                     switch (kind) {
                         case KIND_HEAD ->
-                                new OutboxLine.Head(
+                                new OutboxLine.Header(
                                         epoch,
                                         number,
                                         new HybridTimestamp(body.getLong(), body.getInt()));
@@ -103,7 +103,9 @@ record OutboxFrame(@Nullable OutboxLine line, int size) {
                         default -> null;
                     };
             return line != null && line.isValid() ? line : null;
-        } catch (MalformedRecord | BufferUnderflowException | IllegalArgumentException garbage) {
+        } catch (MalformedRecordException
+                | BufferUnderflowException
+                | IllegalArgumentException garbage) {
             return null; // invalid, or written by another version
         }
     }

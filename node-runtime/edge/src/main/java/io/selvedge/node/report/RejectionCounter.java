@@ -18,14 +18,14 @@ public final class RejectionCounter {
      */
     private static final int PAIRS_MAX = 32;
 
-    private static final Pair OTHERS = new Pair("others", "various reasons");
+    private static final SenderAndReason OTHERS = new SenderAndReason("others", "various reasons");
 
-    private final Map<Pair, Integer> counts = new LinkedHashMap<>();
+    private final Map<SenderAndReason, Integer> counts = new LinkedHashMap<>();
 
-    private record Pair(String from, String reason) {}
+    private record SenderAndReason(String from, String reason) {}
 
     public synchronized void count(String from, String reason) {
-        var pair = new Pair(ReportCause.truncate(from), ReportCause.truncate(reason));
+        var pair = new SenderAndReason(ReportCause.truncate(from), ReportCause.truncate(reason));
         boolean separate = counts.containsKey(pair) || counts.size() < PAIRS_MAX;
         counts.merge(separate ? pair : OTHERS, 1, Math::addExact);
     }

@@ -154,7 +154,7 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
     }
 
     private static int cost(ReportReceived received) {
-        return received.message() instanceof ReportMessage.Hello
+        return received.message() instanceof ReportMessage.OpenEpoch
                 ? HELLO_BYTES
                 : received.from().bytes();
     }
@@ -209,7 +209,7 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
         var now = clock.next(wallClock.instant());
         return switch (receipt) {
             case ReportAck.EpochOpened(long epoch, long previousUpTo, boolean first) ->
-                    new ReportMessage.Welcome(
+                    new ReportMessage.EpochOpened(
                             node, nonce(received.message()), epoch, previousUpTo, first, now);
             case ReportAck.Journaled(long epoch, long upTo) ->
                     new ReportMessage.Ack(node, epoch, upTo, now);
@@ -217,6 +217,6 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
     }
 
     private static long nonce(ReportMessage.FromNode message) {
-        return message instanceof ReportMessage.Hello(long nonce, _) ? nonce : 0;
+        return message instanceof ReportMessage.OpenEpoch(long nonce, _) ? nonce : 0;
     }
 }

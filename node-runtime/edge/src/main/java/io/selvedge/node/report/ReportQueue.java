@@ -23,8 +23,8 @@ public final class ReportQueue {
      *
      * @param dropped the number of further reports that were dropped because the queue was full
      */
-    public record Drained(List<Report> reports, long dropped) {
-        public Drained {
+    public record DrainedReports(List<Report> reports, long dropped) {
+        public DrainedReports {
             reports = List.copyOf(reports);
         }
     }
@@ -48,7 +48,7 @@ public final class ReportQueue {
     }
 
     private synchronized void add(Report report) {
-        int limit = report.weight() == Report.Weight.DECISION ? capacity : capacity / 2;
+        int limit = report.weight() == Report.Priority.DECISION ? capacity : capacity / 2;
         if (waiting.size() < limit) {
             waiting.add(report);
         } else {
@@ -66,8 +66,8 @@ public final class ReportQueue {
     }
 
     /** Removes and returns all queued reports. */
-    public synchronized Drained drain() {
-        var drained = new Drained(waiting, dropped);
+    public synchronized DrainedReports drain() {
+        var drained = new DrainedReports(waiting, dropped);
         waiting = new ArrayList<>();
         dropped = 0;
         return drained;

@@ -13,7 +13,7 @@ import io.selvedge.ratelimit.KeyedLimiter;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.replication.trust.View;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessageCodec;
 import java.time.InstantSource;
@@ -122,7 +122,7 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
                     }
                 }
             }
-        } catch (MalformedRecord malformed) {
+        } catch (MalformedRecordException malformed) {
             LOG.atDebug()
                     .addKeyValue("from", from)
                     .log("rejected a malformed report datagram: {}", malformed.getMessage());
@@ -164,9 +164,9 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
      */
     private boolean isOwnGateway(View currentView, Subject node, NodeGrant grant) {
         var own = currentView.grant(self);
-        return (own != null && GatewaySelector.acceptsReports(own.payload()))
+        return (own != null && ReportGatewaySelector.acceptsReports(own.payload()))
                 ? node.equals(self)
-                : GatewaySelector.acceptsReports(grant);
+                : ReportGatewaySelector.acceptsReports(grant);
     }
 
     /** Limits the number of messages in flight to one destination. Thread-safe. */

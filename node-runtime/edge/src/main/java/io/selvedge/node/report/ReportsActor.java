@@ -76,8 +76,8 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     public record UpdateView(View view) implements Command {}
 
     /** Updates the set of peers that are currently reachable. */
-    public record UpdateReachable(SortedSet<Subject> peers) implements Command {
-        public UpdateReachable {
+    public record UpdateReachablePeers(SortedSet<Subject> peers) implements Command {
+        public UpdateReachablePeers {
             peers = new TreeSet<>(peers);
         }
     }
@@ -101,7 +101,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
             OutboxSettings settings,
             ReportQueue queue,
             RejectionCounter rejections,
-            DatagramTransport.Opener transports,
+            DatagramTransport.Factory transports,
             @Nullable ReportSink sink,
             StatusRegistry statusRegistry,
             Consumer<NodeInput> core,
@@ -113,7 +113,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     private final AdaptiveTicker<Command> ticker;
     private final OutboxFile file;
     private final Outbox outbox;
-    private final GatewaySelector gateways;
+    private final ReportGatewaySelector gateways;
     private final ClockSkewCheck skewCheck;
     private final @Nullable ActorRef<ReportGatewayActor.Command> gateway;
     private volatile @Nullable DatagramTransport
@@ -132,7 +132,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         super(context);
         this.deps = deps;
         this.rejectionsTakenAt = nowMillis();
-        this.gateways = new GatewaySelector(deps.self());
+        this.gateways = new ReportGatewaySelector(deps.self());
         this.file = OutboxFile.open(deps.disk());
         var found = file.contents();
         this.outbox =
@@ -191,7 +191,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
                 .onMessage(GatewayReply.class, this::onAnswer)
                 .onMessage(AddressAssigned.class, this::onAddressAssigned)
                 .onMessage(UpdateView.class, this::onUpdateView)
-                .onMessage(UpdateReachable.class, this::onUpdateReachable)
+                .onMessage(UpdateReachablePeers.class, this::onUpdateReachable)
                 .onSignal(PreRestart.class, _ -> onRestart())
                 .onSignal(PostStop.class, _ -> release())
                 .build();
@@ -230,7 +230,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         var from = answer.from();
         if (forThisNode
                 && currentView != null
-                && GatewaySelector.isGateway(currentView, from.address(), from.key())) {
+                && ReportGatewaySelector.isGateway(currentView, from.address(), from.key())) {
             int depthBefore = outbox.status().depth();
             outbox.received(answer.message(), nowMillis());
             acknowledged |= outbox.status().depth() < depthBefore;
@@ -281,7 +281,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         return this;
     }
 
-    private Behavior<Command> onUpdateReachable(UpdateReachable reach) {
+    private Behavior<Command> onUpdateReachable(UpdateReachablePeers reach) {
         gateways.reachable(reach.peers());
         return this;
     }
@@ -338,7 +338,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     }
 
     private void publishStatus() {
-        deps.statusRegistry().publish(new StatusRegistry.Reports(outbox.status(), failure));
+        deps.statusRegistry().publish(new StatusRegistry.OutboxStatus(outbox.status(), failure));
     }
 
     private Behavior<Command> release() throws IOException {

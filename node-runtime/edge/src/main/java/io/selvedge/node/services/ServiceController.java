@@ -5,7 +5,7 @@ package io.selvedge.node.services;
 import io.selvedge.driver.PodSource;
 import io.selvedge.driver.ServiceTable;
 import io.selvedge.model.Backoff;
-import io.selvedge.model.LocalPods;
+import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.Problem;
@@ -350,7 +350,7 @@ public final class ServiceController {
         }
         var own =
                 pods == null
-                        ? LocalPods.NONE
+                        ? LocalServicePods.NONE
                         : podReporter.next(
                                 now.services(),
                                 pods.pods(),

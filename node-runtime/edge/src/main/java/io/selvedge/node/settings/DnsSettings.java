@@ -4,7 +4,7 @@ package io.selvedge.node.settings;
 
 import com.typesafe.config.Config;
 import io.selvedge.dns.message.DomainName;
-import io.selvedge.dns.resolve.ResolveSettings;
+import io.selvedge.dns.resolve.ResolverSettings;
 import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.dns.zone.ZoneSettings;
@@ -65,7 +65,7 @@ public record DnsSettings(
                                 dns.getDuration("serve-stale").toSeconds(),
                                 Integer.MAX_VALUE));
         var resolve =
-                new ResolveSettings(
+                new ResolverSettings(
                         zones,
                         read("forwards", () -> forwards(dns, zones)),
                         stale,

@@ -37,44 +37,44 @@ public final class FlightRecorder {
     private static final int MAX_IDLE_PACKETS = 60;
 
     private final LongSupplier millis;
-    private final Map<String, History> histories = new HashMap<>();
+    private final Map<String, TunnelHistory> histories = new HashMap<>();
     private volatile Consumer<String> listener = _ -> {};
 
     /** A recorded event, with its age in milliseconds. */
     public record Event(long age, String message) {}
 
-    private record Line(long at, String message) {}
+    private record EventLine(long at, String message) {}
 
-    private record Sample(long at, long in, long out) {}
+    private record TunnelSample(long at, long in, long out) {}
 
-    private static final class History {
-        private final ArrayDeque<Line> lines = new ArrayDeque<>(4);
-        private final ArrayDeque<Sample> samples = new ArrayDeque<>(4);
+    private static final class TunnelHistory {
+        private final ArrayDeque<EventLine> lines = new ArrayDeque<>(4);
+        private final ArrayDeque<TunnelSample> samples = new ArrayDeque<>(4);
 
         /**
          * A copy of the events that led to the last tunnel failure. Without the copy, newer events
          * would push them out of the bounded history during a long outage.
          */
-        private List<Line> beforeFailure = List.of();
+        private List<EventLine> beforeFailure = List.of();
 
         private @Nullable PeerPath path;
         private @Nullable PeerHealth health;
 
         void add(long at, String message) {
             if (lines.isEmpty() || !lines.getLast().message().equals(message)) {
-                lines.add(new Line(at, message));
+                lines.add(new EventLine(at, message));
             }
             if (lines.size() > MAX_EVENTS) {
                 lines.removeFirst();
             }
         }
 
-        Stream<Line> all() {
+        Stream<EventLine> all() {
             return Stream.concat(
                     lines.stream(),
                     samples.stream()
                             .map(each ->
-                                    new Line(
+                                    new EventLine(
                                             each.at(),
                                             "packets: %d in, %d out"
                                                     .formatted(each.in(), each.out()))));
@@ -160,7 +160,7 @@ public final class FlightRecorder {
                 ? List.of()
                 : Stream.concat(history.beforeFailure.stream(), history.all())
                         .distinct()
-                        .sorted(Comparator.comparingLong(Line::at))
+                        .sorted(Comparator.comparingLong(EventLine::at))
                         .map(line -> new Event(now - line.at(), line.message()))
                         .toList();
     }
@@ -189,16 +189,16 @@ public final class FlightRecorder {
         return counts.getCount() > 0 && counts.getMax() - counts.getMin() > MAX_IDLE_PACKETS;
     }
 
-    private void failed(String peer, History history) {
+    private void failed(String peer, TunnelHistory history) {
         history.beforeFailure = history.all().toList();
         listener.accept(peer);
     }
 
-    private History history(String peer) {
-        return histories.computeIfAbsent(peer, _ -> new History());
+    private TunnelHistory history(String peer) {
+        return histories.computeIfAbsent(peer, _ -> new TunnelHistory());
     }
 
-    private static void sample(History history, List<IkeSa> ikeSas, long now) {
+    private static void sample(TunnelHistory history, List<IkeSa> ikeSas, long now) {
         var childSas =
                 ikeSas.stream()
                         .flatMap(each ->
@@ -206,10 +206,10 @@ public final class FlightRecorder {
                         .toList();
         if (!childSas.isEmpty()) {
             history.samples.add(
-                    new Sample(
+                    new TunnelSample(
                             now,
-                            childSas.stream().mapToLong(IkeSa.Child::packetsIn).sum(),
-                            childSas.stream().mapToLong(IkeSa.Child::packetsOut).sum()));
+                            childSas.stream().mapToLong(IkeSa.ChildSa::packetsIn).sum(),
+                            childSas.stream().mapToLong(IkeSa.ChildSa::packetsOut).sum()));
         }
         if (history.samples.size() > MAX_SAMPLES) {
             history.samples.removeFirst();

@@ -23,18 +23,18 @@ public final class FloodDetector {
     private static final Duration BLOCK_DURATION = Duration.ofSeconds(1);
     private static final int MAX_BLOCKED = 1_024;
 
-    private final Limiters gossip = new Limiters(FloodLimits.FLOOD_GOSSIP);
-    private final Limiters reports = new Limiters(FloodLimits.FLOOD_REPORTS);
+    private final RateLimiters gossip = new RateLimiters(FloodLimits.FLOOD_GOSSIP);
+    private final RateLimiters reports = new RateLimiters(FloodLimits.FLOOD_REPORTS);
     private final Set<IpAddress> offenders = new HashSet<>();
 
     private final Function<IpAddress, @Nullable GossipRateLimitTier> rateClasses;
 
-    private record Limiters(
+    private record RateLimiters(
             KeyedLimiter<IpAddress> sustained,
             KeyedLimiter<IpAddress> peak,
             KeyedLimiter<IpAddress> connectors,
             BoundedCache<IpAddress, Instant> blockedUntil) {
-        Limiters(TokenBucketRate sustained) {
+        RateLimiters(TokenBucketRate sustained) {
             this(
                     new KeyedLimiter<>(sustained),
                     new KeyedLimiter<>(FloodLimits.FLOOD_PEAK),
@@ -70,7 +70,7 @@ public final class FloodDetector {
         return count(reports, from, now);
     }
 
-    private synchronized boolean count(Limiters limiters, IpAddress from, Instant now) {
+    private synchronized boolean count(RateLimiters limiters, IpAddress from, Instant now) {
         var rateClass = rateClasses.apply(from);
         if (rateClass == null || !rateClass.isRateLimited()) {
             return true;

@@ -9,12 +9,12 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Scope;
-import io.selvedge.paths.ClusterPath;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
+import io.selvedge.paths.RemoteClusterPath;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.service.EndpointLocality;
@@ -54,7 +54,7 @@ public final class StatusRegistry {
      * @param rejections the number of rejected messages since the replication actor started, by
      *     cause
      */
-    public record Replication(
+    public record ReplicationStatus(
             @Nullable NodeGrant grant,
             SortedMap<Scope, Bytes> digests,
             boolean inSync,
@@ -88,17 +88,18 @@ public final class StatusRegistry {
      * The current path to each peer, by peer name. {@code complete} is true if every peer in the
      * plan is reachable.
      */
-    public record Paths(SortedMap<String, PeerPath> peers, boolean complete) {}
+    public record PeerPaths(SortedMap<String, PeerPath> peers, boolean complete) {}
 
     /** The current path to each remote cluster, by cluster name. */
-    public record Clusters(SortedMap<String, ClusterPath> paths) {}
+    public record RemoteClusterPaths(SortedMap<String, RemoteClusterPath> paths) {}
 
     /** The number of rejected messages and records, by the sender's cluster and by reason. */
-    public record ClusterRejections(SortedMap<String, SortedMap<RejectionReason, Long>> counts) {}
+    public record RemoteClusterRejections(
+            SortedMap<String, SortedMap<RejectionReason, Long>> counts) {}
 
     /** The health of pod traffic through each tunnel, by peer name. */
-    public record Tunnels(SortedMap<String, PeerHealth> health) {
-        public Tunnels {
+    public record TunnelHealthByPeer(SortedMap<String, PeerHealth> health) {
+        public TunnelHealthByPeer {
             health = Collections.unmodifiableSortedMap(new TreeMap<>(health));
         }
 
@@ -122,13 +123,13 @@ public final class StatusRegistry {
     /**
      * The fabric addresses of the peers whose tunnels are throttled because they flood this node.
      */
-    public record Throttled(Set<IpAddress> peers) {}
+    public record ThrottledPeers(Set<IpAddress> peers) {}
 
     /**
      * The status of the report outbox. {@code failure} is the error message if the outbox cannot be
      * written to disk.
      */
-    public record Reports(Outbox.@Nullable Status outbox, @Nullable String failure) {}
+    public record OutboxStatus(Outbox.@Nullable Status outbox, @Nullable String failure) {}
 
     /**
      * The node's current view (the trusted state derived from its records) and the plan (its
@@ -169,42 +170,43 @@ public final class StatusRegistry {
 
     private volatile SortedMap<String, Long> podAddresses = Collections.emptySortedMap();
 
-    private static final Replication EMPTY =
-            new Replication(
+    private static final ReplicationStatus EMPTY =
+            new ReplicationStatus(
                     null, new TreeMap<>(), false, false, new TreeMap<>(), GossipStats.EMPTY);
 
     private final FlightRecorder flightRecorder = new FlightRecorder(MonotonicClock::nowMillis);
     private final FloodDetector floodDetector = new FloodDetector(this::rateClassOf);
     private final Map<String, Runnable> changeListeners = new ConcurrentSkipListMap<>();
     private final ActiveProblems problems = new ActiveProblems();
-    private final Heartbeats heartbeats = new Heartbeats(System::nanoTime);
-    private final ChangeLatencies changeLatencies =
-            new ChangeLatencies(() -> health() == PathHealth.HEALTHY);
+    private final ComponentHeartbeats heartbeats = new ComponentHeartbeats(System::nanoTime);
+    private final ChangeLatencyTracker changeLatencies =
+            new ChangeLatencyTracker(() -> health() == PathHealth.HEALTHY);
     private volatile Supplier<@Nullable Long> dropped = () -> null;
     private volatile Supplier<Optional<IntentSourceState>> intentSource = Optional::empty;
     private volatile Supplier<@Nullable Intent> intent = () -> null;
     private final ConcurrentSkipListMap<String, Supplier<QueueStats>> queues =
             new ConcurrentSkipListMap<>();
-    private volatile Reports reports = new Reports(null, null);
-    private volatile Throttled throttled = new Throttled(Set.of());
+    private volatile OutboxStatus reports = new OutboxStatus(null, null);
+    private volatile ThrottledPeers throttled = new ThrottledPeers(Set.of());
     private volatile DnsServerState dnsState = new DnsServerState.Off();
     private volatile long dnsGapSeconds;
     private volatile PolicyState policyState = PolicyState.INITIAL;
-    private final PolicyLatencies policyLatencies = new PolicyLatencies();
+    private final PolicyLatencyTracker policyLatencies = new PolicyLatencyTracker();
     private volatile Supplier<Map<String, Long>> policyDrops = Map::of;
     private volatile @Nullable Instant offlineSince = Instant.now();
     private volatile List<UplinkState> uplinks = List.of();
-    private volatile Replication replication = EMPTY;
+    private volatile ReplicationStatus replication = EMPTY;
     private volatile ServiceState serviceState =
             new ServiceState(TrustedServices.NONE, null, "", null);
     private volatile @Nullable ServiceDnsSnapshot serviceInputs;
     private volatile @Nullable ViewAndPlan viewAndPlan;
     private volatile HostState host = new HostState(null, false);
     private final CompletableFuture<Void> started = new CompletableFuture<>();
-    private volatile Tunnels tunnels = new Tunnels(new TreeMap<>());
-    private volatile ClusterRejections clusterRejections = new ClusterRejections(new TreeMap<>());
-    private volatile Clusters clusters = new Clusters(new TreeMap<>());
-    private volatile Paths paths = new Paths(new TreeMap<>(), false);
+    private volatile TunnelHealthByPeer tunnels = new TunnelHealthByPeer(new TreeMap<>());
+    private volatile RemoteClusterRejections clusterRejections =
+            new RemoteClusterRejections(new TreeMap<>());
+    private volatile RemoteClusterPaths clusters = new RemoteClusterPaths(new TreeMap<>());
+    private volatile PeerPaths paths = new PeerPaths(new TreeMap<>(), false);
 
     public FlightRecorder flightRecorder() {
         return flightRecorder;
@@ -240,7 +242,7 @@ public final class StatusRegistry {
         policyState = snapshot;
     }
 
-    public PolicyLatencies policyLatencies() {
+    public PolicyLatencyTracker policyLatencies() {
         return policyLatencies;
     }
 
@@ -299,11 +301,11 @@ public final class StatusRegistry {
                 : null;
     }
 
-    public Throttled throttled() {
+    public ThrottledPeers throttled() {
         return throttled;
     }
 
-    public void publish(Throttled snapshot) {
+    public void publish(ThrottledPeers snapshot) {
         boolean changed = !snapshot.equals(throttled);
         throttled = snapshot;
         if (changed) {
@@ -346,12 +348,12 @@ public final class StatusRegistry {
     }
 
     /** Returns the heartbeats of the node agent's components. */
-    public Heartbeats heartbeats() {
+    public ComponentHeartbeats heartbeats() {
         return heartbeats;
     }
 
     /** Returns the tracker for the time that changes take to be applied. */
-    public ChangeLatencies changeLatencies() {
+    public ChangeLatencyTracker changeLatencies() {
         return changeLatencies;
     }
 
@@ -399,11 +401,11 @@ public final class StatusRegistry {
         return backlogs;
     }
 
-    public Replication replication() {
+    public ReplicationStatus replication() {
         return replication;
     }
 
-    public void publish(Replication snapshot) {
+    public void publish(ReplicationStatus snapshot) {
         replication = snapshot;
         if (snapshot.cloudReachable()
                 || (snapshot.grant() != null && snapshot.grant().hasAuthority())) {
@@ -463,11 +465,11 @@ public final class StatusRegistry {
         return started;
     }
 
-    public Paths paths() {
+    public PeerPaths paths() {
         return paths;
     }
 
-    public void publish(Paths snapshot) {
+    public void publish(PeerPaths snapshot) {
         boolean changed = !snapshot.equals(paths);
         paths = snapshot;
         if (changed) {
@@ -475,34 +477,34 @@ public final class StatusRegistry {
         }
     }
 
-    public Clusters clusters() {
+    public RemoteClusterPaths clusters() {
         return clusters;
     }
 
-    public void publish(Clusters snapshot) {
+    public void publish(RemoteClusterPaths snapshot) {
         clusters = snapshot;
     }
 
-    public ClusterRejections clusterRejections() {
+    public RemoteClusterRejections clusterRejections() {
         return clusterRejections;
     }
 
-    public void publish(ClusterRejections snapshot) {
+    public void publish(RemoteClusterRejections snapshot) {
         clusterRejections = snapshot;
     }
 
-    public Tunnels tunnels() {
+    public TunnelHealthByPeer tunnels() {
         return tunnels;
     }
 
-    public void publish(Tunnels snapshot) {
+    public void publish(TunnelHealthByPeer snapshot) {
         tunnels = snapshot;
         if (changeLatencies.isPending() && isOfLatestPlan(snapshot)) {
             changeLatencies.tunnelsProbed(System.nanoTime());
         }
     }
 
-    private boolean isOfLatestPlan(Tunnels snapshot) {
+    private boolean isOfLatestPlan(TunnelHealthByPeer snapshot) {
         var latest = viewAndPlan;
         return latest != null
                 && latest.plan().peers().size() == snapshot.health().size()
@@ -510,18 +512,18 @@ public final class StatusRegistry {
                         .allMatch(peer -> snapshot.health().containsKey(peer.name()));
     }
 
-    public Reports reports() {
+    public OutboxStatus reports() {
         return reports;
     }
 
-    public void publish(Reports snapshot) {
+    public void publish(OutboxStatus snapshot) {
         reports = snapshot;
     }
 
     /**
      * Returns the overall health of the node. The node is down if its pods can reach no peer, and
      * degraded if any tunnel is unhealthy, a fault is active, or the plan is only partly applied.
-     * {@link OwnHealth} excludes the problems that peers cause.
+     * {@link LocalNodeHealth} excludes the problems that peers cause.
      */
     public PathHealth health() {
         var peerHealth = tunnels.health().values().stream().map(PeerHealth::health).toList();

@@ -7,7 +7,7 @@ import io.selvedge.disk.FileStorage;
 import io.selvedge.model.Bytes;
 import io.selvedge.replication.index.RecordBodyReader;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -77,8 +77,8 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
     }
 
     /** The stored records, together with the damage that was found when the store was opened. */
-    public record Loaded(List<SignedRecord> records, RecoveryReport report) {
-        public Loaded {
+    public record LoadedRecords(List<SignedRecord> records, RecoveryReport report) {
+        public LoadedRecords {
             records = List.copyOf(records);
         }
     }
@@ -169,10 +169,10 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
      * its HMAC or its signature. If this is the first call after opening, the files are not read
      * again.
      */
-    public Loaded load() {
+    public LoadedRecords load() {
         var known = initialRecords;
         initialRecords = null;
-        return new Loaded(known == null ? readAll() : known, report);
+        return new LoadedRecords(known == null ? readAll() : known, report);
     }
 
     private List<SignedRecord> readAll() {
@@ -199,7 +199,7 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
             return body == null ? null : SignedRecord.parse(body);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
-        } catch (MalformedRecord malformed) {
+        } catch (MalformedRecordException malformed) {
             throw new IllegalStateException(
                     "a stored record has a valid HMAC but cannot be parsed", malformed);
         }

@@ -6,7 +6,7 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.SecretFile;
 import io.selvedge.model.Bytes;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -65,7 +65,7 @@ public final class RecordBundleFile {
             bytes.get(record);
             try {
                 records.add(SignedRecord.parse(Bytes.of(record)));
-            } catch (MalformedRecord malformed) {
+            } catch (MalformedRecordException malformed) {
                 throw new IOException(
                         "%s: %s; enroll the node again".formatted(source, malformed.getMessage()),
                         malformed);

@@ -4,10 +4,10 @@ package io.selvedge.node.store;
 
 import io.selvedge.disk.FileStorage;
 import io.selvedge.model.Bytes;
-import io.selvedge.node.store.FrameScan.LocatedFrame;
 import io.selvedge.node.store.RecordStoreFileName.Kind;
+import io.selvedge.node.store.StoreFileScan.LocatedFrame;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -137,12 +137,12 @@ final class StoreRecovery {
         var logFile = new RecordStoreFileName(Kind.LOG, generation);
         byte[] snapshotBytes = content(snapshotFile);
         byte[] logBytes = content(logFile);
-        var snapshot = FrameScan.of(snapshotFile, snapshotBytes, this::hasValidHmac);
-        var log = FrameScan.of(logFile, logBytes, this::hasValidHmac);
+        var snapshot = StoreFileScan.of(snapshotFile, snapshotBytes, this::hasValidHmac);
+        var log = StoreFileScan.of(logFile, logBytes, this::hasValidHmac);
         if (snapshot.valid().isEmpty() && log.valid().isEmpty()) {
             signaturesVerified = true;
-            snapshot = FrameScan.of(snapshotFile, snapshotBytes, this::isSigned);
-            log = FrameScan.of(logFile, logBytes, this::isSigned);
+            snapshot = StoreFileScan.of(snapshotFile, snapshotBytes, this::isSigned);
+            log = StoreFileScan.of(logFile, logBytes, this::isSigned);
         }
         merge(snapshot);
         merge(log);
@@ -175,7 +175,7 @@ final class StoreRecovery {
             case RECORD -> {
                 try {
                     yield verifier.test(SignedRecord.parse(located.frame().body()));
-                } catch (MalformedRecord malformed) {
+                } catch (MalformedRecordException malformed) {
                     yield false;
                 }
             }
@@ -184,7 +184,7 @@ final class StoreRecovery {
         };
     }
 
-    private void merge(FrameScan scan) throws IOException {
+    private void merge(StoreFileScan scan) throws IOException {
         for (var located : scan.valid()) {
             switch (located.frame().kind()) {
                 case RECORD -> merge(parse(located), located.location());
@@ -212,7 +212,7 @@ final class StoreRecovery {
     private static SignedRecord parse(LocatedFrame located) throws IOException {
         try {
             return SignedRecord.parse(located.frame().body());
-        } catch (MalformedRecord notOfThisVersion) {
+        } catch (MalformedRecordException notOfThisVersion) {
             throw new IOException(
                     ("%s contains a record that this version cannot read; run the"
                                     + " version that wrote it, or move the file out of the directory")
@@ -221,7 +221,7 @@ final class StoreRecovery {
         }
     }
 
-    private static boolean isComplete(FrameScan snapshot, int length) {
+    private static boolean isComplete(StoreFileScan snapshot, int length) {
         if (snapshot.valid().isEmpty() || snapshot.end() < length || snapshot.corruptBytes() > 0) {
             return false;
         }

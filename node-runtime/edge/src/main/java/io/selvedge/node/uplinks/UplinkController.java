@@ -8,7 +8,7 @@ import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.node.paths.IkeProber;
-import io.selvedge.node.paths.PodActivity;
+import io.selvedge.node.paths.PodTrafficIdleTracker;
 import io.selvedge.node.paths.UdpIkeProber;
 import io.selvedge.node.replication.AddressScanSchedule;
 import io.selvedge.node.replication.UnderlayAddressReader;
@@ -68,7 +68,7 @@ public final class UplinkController implements AutoCloseable {
     private final UnderlayAddressReader host;
     private final AddressScanSchedule scanSchedule;
     private final StatusRegistry statusRegistry;
-    private final PodActivity activity;
+    private final PodTrafficIdleTracker activity;
     private final Path choiceFile;
     private final Map<String, UplinkMeter> meters = new HashMap<>();
     private final Map<Uplink, IkeProber> ikeProbers = new HashMap<>();
@@ -90,7 +90,7 @@ public final class UplinkController implements AutoCloseable {
             NodeSettings node,
             LongSupplier changes,
             StatusRegistry statusRegistry,
-            PodActivity activity) {
+            PodTrafficIdleTracker activity) {
         this.settings = node.uplinks();
         this.host = UnderlayAddressReader.of(node);
         this.scanSchedule = new AddressScanSchedule(changes);
@@ -280,7 +280,8 @@ public final class UplinkController implements AutoCloseable {
         for (var uplink : usable) {
             var nat64 = nat64(uplink);
             if (endpoints(
-                            peers.stream().filter(peer -> peer.daemon() == PeerPlan.Daemon.RELAY),
+                            peers.stream()
+                                    .filter(peer -> peer.daemon() == PeerPlan.IkeDaemon.RELAY),
                             uplink,
                             nat64)
                     .findAny()
@@ -320,7 +321,7 @@ public final class UplinkController implements AutoCloseable {
 
     /** Returns whether none of the tunnels to connectors is healthy. */
     private boolean areConnectorsUnhealthy() {
-        return peers().filter(peer -> peer.daemon() == PeerPlan.Daemon.RELAY)
+        return peers().filter(peer -> peer.daemon() == PeerPlan.IkeDaemon.RELAY)
                 .flatMap(peer ->
                         Stream.ofNullable(statusRegistry.tunnels().health().get(peer.name())))
                 .noneMatch(known ->

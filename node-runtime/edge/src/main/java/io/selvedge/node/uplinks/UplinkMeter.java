@@ -5,7 +5,7 @@ package io.selvedge.node.uplinks;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.paths.DataBudget;
-import io.selvedge.paths.DataBudget.Reading;
+import io.selvedge.paths.DataBudget.CounterReading;
 import io.selvedge.paths.DataBudget.Usage;
 import java.io.IOException;
 import java.net.NetworkInterface;
@@ -59,7 +59,7 @@ final class UplinkMeter {
                     ? new Usage(
                             LocalDate.parse(fields[0]),
                             Long.parseLong(fields[1]),
-                            new Reading(fields[2], Long.parseLong(fields[3])))
+                            new CounterReading(fields[2], Long.parseLong(fields[3])))
                     : null;
         } catch (IOException | DateTimeException | NumberFormatException none) {
             return null;
@@ -113,12 +113,12 @@ final class UplinkMeter {
         }
     }
 
-    private @Nullable Reading reading() throws IOException {
+    private @Nullable CounterReading reading() throws IOException {
         var link = NetworkInterface.getByName(device);
         for (var line : Files.readAllLines(COUNTERS)) {
             if (link != null && line.stripLeading().startsWith(device + ":")) {
                 var field = line.substring(line.indexOf(':') + 1).strip().split(" +", -1);
-                return new Reading(
+                return new CounterReading(
                         Files.readString(BOOT).strip() + "/" + link.getIndex(),
                         Long.parseLong(field[RECEIVED]) + Long.parseLong(field[SENT]));
             }

@@ -358,7 +358,7 @@ class DiagnosticsServiceTest {
                                         1,
                                         null,
                                         PathQuality.UNKNOWN)));
-        statusRegistry.publish(new StatusRegistry.Tunnels(tunnels));
+        statusRegistry.publish(new StatusRegistry.TunnelHealthByPeer(tunnels));
     }
 
     private Plan decide(int node) {

@@ -12,7 +12,7 @@ import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
-import io.selvedge.plan.CloudPlan;
+import io.selvedge.plan.CloudAccessPlan;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -120,6 +120,6 @@ class FlightRecordWriterTest {
                 new TreeMap<>(),
                 new TreeMap<>(),
                 new TreeMap<>(),
-                CloudPlan.NONE);
+                CloudAccessPlan.NONE);
     }
 }

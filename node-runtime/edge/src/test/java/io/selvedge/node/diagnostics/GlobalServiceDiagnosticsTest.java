@@ -103,7 +103,7 @@ class GlobalServiceDiagnosticsTest {
                         "the oldest ServiceExport, which is in cluster shanghai",
                         "TypeConflict: ")
                 .doesNotContain("svc.global", "has no ClusterSet IP");
-        assertThat(Json.toTree(ImportDiagnostics.list(status.serviceState().inputs())))
+        assertThat(Json.toTree(ServiceImportDiagnostics.list(status.serviceState().inputs())))
                 .hasToString(
                         "{serviceimports=[{name=shop/till, type=ClusterSetIP, ips=[10.96.0.9], ports=[80/TCP],"
                                 + " clusters=[shanghai, beijing], conflicts=[TypeConflict]}]}");

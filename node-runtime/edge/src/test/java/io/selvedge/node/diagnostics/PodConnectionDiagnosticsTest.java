@@ -327,7 +327,8 @@ class PodConnectionDiagnosticsTest {
     @Test
     void rejectsUnusableService() {
         var unready =
-                ServiceSpec.PodAttributes.DEFAULT.withCondition(ServiceSpec.Condition.UNREADY);
+                ServiceSpec.PodAttributes.DEFAULT.withCondition(
+                        ServiceSpec.EndpointCondition.UNREADY);
         setService("store", "10.96.0.9", backend("db", "10.244.2.5").withAttributes(unready));
 
         assertThat(whyNot(0, "shop/web shop/store")).contains("has no ready backend");

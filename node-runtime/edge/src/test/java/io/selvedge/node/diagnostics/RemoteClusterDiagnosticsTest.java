@@ -9,19 +9,19 @@ import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.cli.support.ClusterTable;
 import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.cli.support.RemoteClusterTable;
 import io.selvedge.driver.PortTester;
 import io.selvedge.json.Json;
-import io.selvedge.model.ClusterRoutes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
+import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.RemoteEdgeTunnels;
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.JsonSchemas;
-import io.selvedge.paths.ClusterPath;
 import io.selvedge.paths.IkeEndpoint;
+import io.selvedge.paths.RemoteClusterPath;
 import io.selvedge.paths.RemoteEdgePath;
 import io.selvedge.plan.service.GlobalServiceFixture;
 import io.selvedge.testing.TestCluster;
@@ -42,13 +42,13 @@ import org.junit.jupiter.api.Test;
 /** Tests {@code doctor} and {@code explain} for remote clusters, on the nodes of the host. */
 class RemoteClusterDiagnosticsTest {
     private final GlobalServiceFixture set = new GlobalServiceFixture();
-    private final Map<String, ClusterPath> paths = new TreeMap<>();
+    private final Map<String, RemoteClusterPath> paths = new TreeMap<>();
     private final List<String> pinged = new ArrayList<>();
     private double roundTrip = 1;
     private PortTester.Result portResult = PortTester.Result.ANSWERED;
 
     RemoteClusterDiagnosticsTest() {
-        route("shanghai", ClusterRoutes.State.DIRECT);
+        route("shanghai", RemoteClusterRoutes.State.DIRECT);
     }
 
     @Test
@@ -124,7 +124,7 @@ class RemoteClusterDiagnosticsTest {
 
         var endpoint = new IkeEndpoint(IpAddress.parse("203.0.113.1"), 4500);
         var direct = new RemoteEdgePath(remote, endpoint, "it is public");
-        route("shanghai", ClusterRoutes.State.DOWN);
+        route("shanghai", RemoteClusterRoutes.State.DOWN);
         paths.computeIfPresent("shanghai", (_, path) -> path.withEdges(List.of(direct)));
         assertThat(Json.write(explain("edge1", "10.101.1.7").fields()))
                 .contains("direct tunnel to the edge shanghai.edge1 at 203.0.113.1");
@@ -173,7 +173,7 @@ class RemoteClusterDiagnosticsTest {
         roundTrip = -1;
         assertThat(broken("edge1", "10.101.1.7")).contains("probes: 10.101.1.7 does not answer");
 
-        route("shanghai", ClusterRoutes.State.DOWN);
+        route("shanghai", RemoteClusterRoutes.State.DOWN);
         assertThat(broken("edge1", "shanghai.edge1"))
                 .contains("path: no route to cluster shanghai: no tunnel");
     }
@@ -198,7 +198,7 @@ class RemoteClusterDiagnosticsTest {
                 Json.fromTree(
                         query(new DiagnosticsRequest.Checks(null)).fields(), FabricHealth.class);
         assertThat(before.problems()).noneMatch(Problem::isError);
-        route("shanghai", ClusterRoutes.State.DOWN);
+        route("shanghai", RemoteClusterRoutes.State.DOWN);
         remove(SUZHOU);
 
         var checks = query(new DiagnosticsRequest.Checks(null));
@@ -225,15 +225,17 @@ class RemoteClusterDiagnosticsTest {
                 .hasSize(1);
     }
 
-    private void route(String cluster, ClusterRoutes.State state) {
-        var route = new ClusterRoutes.Route(state, "cloud1", Instant.now().getEpochSecond() - 600);
+    private void route(String cluster, RemoteClusterRoutes.State state) {
+        var route =
+                new RemoteClusterRoutes.Route(
+                        state, "cloud1", Instant.now().getEpochSecond() - 600);
         paths.put(
                 cluster,
-                new ClusterPath(
+                new RemoteClusterPath(
                         cluster,
                         route,
                         null,
-                        state == ClusterRoutes.State.DOWN ? "no tunnel" : null,
+                        state == RemoteClusterRoutes.State.DOWN ? "no tunnel" : null,
                         List.of(),
                         List.of()));
     }
@@ -273,7 +275,7 @@ class RemoteClusterDiagnosticsTest {
     private DiagnosticsService node(int node) {
         var status = new StatusRegistry();
         status.publish(new StatusRegistry.ViewAndPlan(set.view, set.snapshot(node).plan()));
-        status.publish(new StatusRegistry.Clusters(new TreeMap<>(paths)));
+        status.publish(new StatusRegistry.RemoteClusterPaths(new TreeMap<>(paths)));
         var connector =
                 Objects.requireNonNull(set.view.grant(BEIJING.subject(CONNECTOR)))
                         .payload()
@@ -308,7 +310,8 @@ class RemoteClusterDiagnosticsTest {
         assertThat(explain("edge1", "10.101.1.7:53/udp").object("broken")).isNull();
     }
 
-    private static ClusterTable clusters(JsonFieldReader checks) {
-        return new ClusterTable(Json.fromTree(checks.fields(), ClustersReply.class).clusters());
+    private static RemoteClusterTable clusters(JsonFieldReader checks) {
+        return new RemoteClusterTable(
+                Json.fromTree(checks.fields(), RemoteClustersReply.class).clusters());
     }
 }

@@ -6,18 +6,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.dns.message.DomainName;
-import io.selvedge.dns.resolve.ResolveSettings;
+import io.selvedge.dns.resolve.ResolverSettings;
 import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.dns.zone.ZoneSettings;
-import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.nft.service.DnsNatTable;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.plan.service.PodDnsPath;
+import io.selvedge.plan.service.PodDnsAddresses;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
@@ -49,15 +49,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PodDnsNetnsIT {
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final PodDnsPath PATH =
-            new PodDnsPath(
+    private static final PodDnsAddresses PATH =
+            new PodDnsAddresses(
                     List.of(Cidr.parse("10.244.1.0/24"), Cidr.parse("fd44::/64")),
                     List.of(IpAddress.parse("169.254.25.10"), IpAddress.parse("fd00::25:10")),
                     List.of(IpAddress.parse("10.96.0.10"), IpAddress.parse("fd96::a")));
 
     private final NetworkNamespace node = NetworkNamespace.create("pod-dns");
     private final NetworkNamespace pod = NetworkNamespace.create("pod-dns");
-    private final ProbeNamespace probePod = new ProbeNamespace(node.commands(), pod.name());
+    private final ProbePodNamespace probePod = new ProbePodNamespace(node.commands(), pod.name());
     private final PodDnsProbe probe = new PodDnsProbe(node.commands(), probePod);
     private final DnsNatTable table = new DnsNatTable(node.commands());
     private final BlockingQueue<DnsServer.Status> statuses = new LinkedBlockingQueue<>();
@@ -104,7 +104,7 @@ class PodDnsNetnsIT {
         var zones = new ZoneSettings(DomainName.parse("cluster.local"), 30, admitted);
         var settings =
                 new DnsServer.Settings(
-                        new ResolveSettings(zones, Map.of(), Duration.ZERO, false, 0, 0),
+                        new ResolverSettings(zones, Map.of(), Duration.ZERO, false, 0, 0),
                         root,
                         Path.of("/resolv.conf"),
                         false,
@@ -155,7 +155,7 @@ class PodDnsNetnsIT {
                     .contains("1.1.0");
         }
 
-        table.apply(PodDnsPath.NONE, false);
+        table.apply(PodDnsAddresses.NONE, false);
         assertThat(probe.firstFailure(PATH, QUERY_TIMEOUT, true)).isNotNull();
     }
 
@@ -230,7 +230,7 @@ ip address del 169.254.25.10/32 dev lo                                          
             Thread.ofVirtual().start(() -> echo(socket));
 
             assertThat(probe.firstFailure(PATH, QUERY_TIMEOUT, true)).isNull();
-            var own = new PodDnsPath(PATH.pods(), List.of(cache), List.of());
+            var own = new PodDnsAddresses(PATH.pods(), List.of(cache), List.of());
             assertThat(probe.firstFailure(own, QUERY_TIMEOUT, true))
                     .extracting(PodDnsProbe.Failure::foreign)
                     .isEqualTo(true);

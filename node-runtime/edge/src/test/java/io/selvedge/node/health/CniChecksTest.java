@@ -6,7 +6,7 @@ import static io.selvedge.driver.testing.FakeGrpcServer.message;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.cni.CniDriver;
-import io.selvedge.driver.pods.AddressLeases;
+import io.selvedge.driver.pods.HostLocalIpamLeases;
 import io.selvedge.driver.testing.FakeGrpcServer;
 import io.selvedge.node.install.CniDirectoryDetector;
 import io.selvedge.node.settings.NodeSettings;
@@ -152,7 +152,7 @@ class CniChecksTest {
             Files.writeString(directory.resolve(cidr.address(2 + i).toString()), "s" + i);
         }
         var status = new StatusRegistry();
-        var leases = new AddressLeases(directory, List.of(), root.resolve("results"));
+        var leases = new HostLocalIpamLeases(directory, List.of(), root.resolve("results"));
 
         var problem = new PodAddressCheck(directory, leases, status).run(plan);
         assertThat(problem != null && problem.isError()).isEqualTo(used == 252);

@@ -4,7 +4,7 @@ package io.selvedge.node.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.driver.ip.ConntrackTable;
+import io.selvedge.driver.ip.ConntrackUsage;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.plan.Plan;
 import java.io.IOException;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class ConntrackCheckTest {
     private final Plan plan = new SmallFabric("127.0.81.0/24", 2).plan(1);
-    private @Nullable ConntrackTable table;
+    private @Nullable ConntrackUsage table;
     private final ConntrackCheck check = new ConntrackCheck(false, () -> table);
 
     @Test
@@ -37,7 +37,7 @@ class ConntrackCheckTest {
     }
 
     private @Nullable String run(long entries, long limit) throws IOException {
-        table = new ConntrackTable(entries, limit);
+        table = new ConntrackUsage(entries, limit);
         return Objects.toString(check.run(plan), null);
     }
 }

@@ -9,8 +9,8 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
 import io.selvedge.node.health.UnreachablePeer.Kind;
+import io.selvedge.paths.PeerHealth.FailureStage;
 import io.selvedge.paths.PeerHealth.Fault;
-import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.plan.AlternatePaths;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PlanReason;
@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Test;
  * diagnosis is discarded when the peer responds.
  */
 class DiagnosisCacheTest {
-    private static final Fault FIREWALL = new Fault(Step.FIREWALL, Problem.error("chain FORWARD"));
+    private static final Fault FIREWALL =
+            new Fault(FailureStage.FIREWALL, Problem.error("chain FORWARD"));
     private final DiagnosisCache cache = new DiagnosisCache();
 
     private static UnreachablePeer unreachable(String peer, Kind kind) {

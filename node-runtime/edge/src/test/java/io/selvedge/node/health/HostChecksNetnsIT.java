@@ -5,7 +5,7 @@ package io.selvedge.node.health;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.driver.ip.ConntrackTable;
+import io.selvedge.driver.ip.ConntrackUsage;
 import io.selvedge.driver.testing.EchoServer;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
@@ -137,11 +137,11 @@ class HostChecksNetnsIT {
                                 .formatted((Object[]) before.split(" ", -1)));
         var plan = new SmallFabric("127.0.81.0/24", 2).plan(1);
 
-        assertThat(node.commands().call(ConntrackTable::read)).isNotNull();
+        assertThat(node.commands().call(ConntrackUsage::read)).isNotNull();
         assertThat(
                         node.commands()
                                 .call(() ->
-                                        new ConntrackCheck(proxies, ConntrackTable::read)
+                                        new ConntrackCheck(proxies, ConntrackUsage::read)
                                                 .run(plan)))
                 .isNull();
         assertThat(node.exec("sysctl -n " + names)).isEqualToNormalizingWhitespace(after);

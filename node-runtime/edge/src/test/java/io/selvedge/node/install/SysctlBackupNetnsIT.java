@@ -4,7 +4,7 @@ package io.selvedge.node.install;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.driver.ip.ConntrackTable;
+import io.selvedge.driver.ip.ConntrackUsage;
 import io.selvedge.driver.testing.NetworkNamespace;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -25,7 +25,7 @@ class SysctlBackupNetnsIT {
             node.commands()
                     .call(() -> {
                         backup.save("cni0");
-                        ConntrackTable.tune();
+                        ConntrackUsage.tune();
                         node.exec("sysctl -qw %sclose_wait=7200".formatted(TIMEOUT));
                         assertThat(node.exec("sysctl -n %sestablished".formatted(TIMEOUT)))
                                 .contains("86400");

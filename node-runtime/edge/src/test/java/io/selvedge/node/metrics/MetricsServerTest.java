@@ -12,8 +12,8 @@ import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
+import io.selvedge.paths.PeerHealth.FailureStage;
 import io.selvedge.paths.PeerHealth.Fault;
-import io.selvedge.paths.PeerHealth.Step;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -82,7 +82,7 @@ class MetricsServerTest {
                         "edge2",
                         PathHealth.DOWN,
                         1,
-                        new Fault(Step.ROUTE, Problem.error("no route")),
+                        new Fault(FailureStage.ROUTE, Problem.error("no route")),
                         PathQuality.UNKNOWN));
         statusRegistry.problems().set("ipsec", Problem.error("its daemon does not start"));
         assertThat(get("/readyz").statusCode()).isEqualTo(503);
@@ -115,7 +115,8 @@ class MetricsServerTest {
 
     private void setTunnelHealth(PeerHealth health) {
         statusRegistry.publish(
-                new StatusRegistry.Tunnels(new TreeMap<>(Map.of(health.peer(), health))));
+                new StatusRegistry.TunnelHealthByPeer(
+                        new TreeMap<>(Map.of(health.peer(), health))));
     }
 
     private NodeMetrics metrics() {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
 import io.selvedge.dns.message.DomainName;
-import io.selvedge.dns.resolve.ResolveSettings;
+import io.selvedge.dns.resolve.ResolverSettings;
 import io.selvedge.dns.resolve.UpstreamServers;
 import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.server.ResolvConfReader;
@@ -114,7 +114,7 @@ class NodeMetricsTest {
             var family = scraped.family(metric);
             assertThat(family.type()).isEqualTo(metric.type().toString());
             assertThat(family.help()).isEqualTo(metric.help());
-            // This node is in no cluster set. ClusterMetricsTest covers the other case.
+            // This node is in no cluster set. RemoteClusterMetricsTest covers the other case.
             assertThat(family.samples().isEmpty())
                     .as("%s", metric)
                     .isEqualTo(metric.name().startsWith("CLUSTER_"));
@@ -207,7 +207,9 @@ class NodeMetricsTest {
                                 UplinkState.Status.ACTIVE,
                                 null,
                                 budget,
-                                budget.first(new DataBudget.Reading("boot", 0), LocalDate.EPOCH))));
+                                budget.first(
+                                        new DataBudget.CounterReading("boot", 0),
+                                        LocalDate.EPOCH))));
         var paths = new TreeMap<String, PeerPath>();
         var healths = new TreeMap<String, PeerHealth>();
         for (int i = 0; i < TUNNELS; i++) {
@@ -239,7 +241,7 @@ class NodeMetricsTest {
         var zones = new ZoneSettings(DomainName.parse("cluster.local"), 30, List.of());
         var settings =
                 new DnsServer.Settings(
-                        new ResolveSettings(zones, Map.of(), Duration.ZERO, false, 0, 0),
+                        new ResolverSettings(zones, Map.of(), Duration.ZERO, false, 0, 0),
                         Path.of("/"),
                         enrollmentDir,
                         false,
@@ -261,10 +263,10 @@ class NodeMetricsTest {
         }
         statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(1)));
         statusRegistry.publish(new StatusRegistry.HostState(fabric.plan(1), true));
-        statusRegistry.publish(new StatusRegistry.Paths(paths, false));
-        statusRegistry.publish(new StatusRegistry.Tunnels(healths));
+        statusRegistry.publish(new StatusRegistry.PeerPaths(paths, false));
+        statusRegistry.publish(new StatusRegistry.TunnelHealthByPeer(healths));
         statusRegistry.publish(
-                new StatusRegistry.Replication(
+                new StatusRegistry.ReplicationStatus(
                         null,
                         new TreeMap<>(),
                         true,
@@ -272,7 +274,7 @@ class NodeMetricsTest {
                         new TreeMap<>(Map.of(RejectionReason.BAD_SIGNATURE, 7L)),
                         new GossipStats(1, 2, 3, 4, 5, 6)));
         statusRegistry.publish(
-                new StatusRegistry.Reports(
+                new StatusRegistry.OutboxStatus(
                         new Outbox.Status(2, 300, Instant.EPOCH, 1, 17, 0), null));
         statusRegistry.registerQueue("gossip", () -> new QueueStats(0, 5));
         statusRegistry.problems().set("ipsec", Problem.error("its daemon does not start"));
@@ -288,7 +290,9 @@ class NodeMetricsTest {
         var random = new SecureRandom();
         var authority = CertificateAuthority.create("test", ISSUED, random);
         var keys = IkeKeys.generate(random);
-        var holder = new CertificateAuthority.Holder("test", "node", IpAddress.parse("100.64.0.1"));
+        var holder =
+                new CertificateAuthority.CertificateSubject(
+                        "test", "node", IpAddress.parse("100.64.0.1"));
         var certificate = authority.issue(holder, keys.ikeKey(), ISSUED, random);
         TlsStores.write(
                 Files.createDirectories(enrollmentDir),

@@ -12,7 +12,7 @@ import io.selvedge.driver.Driver;
 import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.driver.ip.PathRouteDriver;
-import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.ipsec.CharonDaemon;
 import io.selvedge.driver.ipsec.CharonIpsec;
 import io.selvedge.driver.ipsec.CharonSettings;
@@ -21,15 +21,15 @@ import io.selvedge.driver.ipsec.LocalIkeKeyPair;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.ClusterRoutes;
-import io.selvedge.model.ClusterRoutes.State;
+import io.selvedge.model.RemoteClusterRoutes;
+import io.selvedge.model.RemoteClusterRoutes.State;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.paths.IcmpProber.Purpose;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.FlightRecorder;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.paths.ClusterProbe;
-import io.selvedge.paths.IkeSas;
+import io.selvedge.paths.IkeSaQueries;
+import io.selvedge.paths.RemoteClusterProbeKind;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.HostNetworkSettings;
@@ -70,7 +70,7 @@ class ClusterTunnelsNetnsIT {
         final TestCluster cluster;
         final NetworkNamespace host = NetworkNamespace.create("clusters");
         final CommandRunner commands = host.commands();
-        final ProbeNamespace probe = new ProbeNamespace(commands, host.name() + "-probe");
+        final ProbePodNamespace probe = new ProbePodNamespace(commands, host.name() + "-probe");
         final Queue<BooleanSupplier> mailbox = new ConcurrentLinkedQueue<>();
         final DriverOperationCounter ledger = new DriverOperationCounter();
         final CharonDaemon charon;
@@ -114,7 +114,7 @@ class ClusterTunnelsNetnsIT {
                             input -> {
                                 if (input
                                         instanceof
-                                        NodeInput.LocalRecordChanged(ClusterRoutes routes)) {
+                                        NodeInput.LocalRecordChanged(RemoteClusterRoutes routes)) {
                                     set.setReport(cluster, 0, routes);
                                 }
                             },
@@ -122,12 +122,12 @@ class ClusterTunnelsNetnsIT {
                             probers(Purpose.CONNECTOR),
                             kind ->
                                     probers(
-                                            kind == ClusterProbe.SLOW
+                                            kind == RemoteClusterProbeKind.SLOW
                                                     ? Purpose.IDLE_CLUSTER
                                                     : Purpose.CLUSTER),
                             UdpIkeProber::new,
                             _ -> _ -> {},
-                            new PodActivity(MonotonicClock::nowMillis),
+                            new PodTrafficIdleTracker(MonotonicClock::nowMillis),
                             InstantSource.system()),
                     MonotonicClock::nowMillis,
                     mailbox::add);
@@ -141,7 +141,7 @@ class ClusterTunnelsNetnsIT {
                             tos,
                             purpose,
                             listener,
-                            new ProbeRate(MonotonicClock::nowMillis));
+                            new ProbeRateController(MonotonicClock::nowMillis));
         }
 
         void applyPlan() throws IOException {
@@ -178,7 +178,7 @@ class ClusterTunnelsNetnsIT {
         List<Long> saIds(Connector other) throws IOException {
             return ipsec.listSas().stream()
                     .filter(sa ->
-                            IkeSas.isUsable(sa)
+                            IkeSaQueries.isUsable(sa)
                                     && sa.remoteId().endsWith("@" + other.cluster.name()))
                     .map(sa -> sa.children().getFirst().id())
                     .toList();

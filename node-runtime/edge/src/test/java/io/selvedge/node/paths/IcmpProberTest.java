@@ -27,8 +27,9 @@ class IcmpProberTest {
     private static final SortedSet<IpAddress> PEERS = new TreeSet<>(List.of(PEER));
 
     private final MemoryPinger pinger = new MemoryPinger();
-    private final PodActivity activity = new PodActivity(pinger::nowMillis);
-    private final ProbeRate rate = new ProbeRate(pinger::nowMillis, () -> false, activity);
+    private final PodTrafficIdleTracker activity = new PodTrafficIdleTracker(pinger::nowMillis);
+    private final ProbeRateController rate =
+            new ProbeRateController(pinger::nowMillis, () -> false, activity);
     private final List<Long> replies = new ArrayList<>();
     private final List<Long> losses = new ArrayList<>();
 
@@ -124,7 +125,7 @@ class IcmpProberTest {
         pinger.advance(1_470);
         pinger.responding().clear();
 
-        pinger.advance(ProbeRate.FAST_MODE_MILLIS - 1_470 + 100);
+        pinger.advance(ProbeRateController.FAST_MODE_MILLIS - 1_470 + 100);
 
         assertThat(losses).containsExactly(2_020L, 2_100L);
         assertThat(rate.isFast()).isTrue();
@@ -207,7 +208,7 @@ class IcmpProberTest {
     void probesRarelyWhileIdleAndImmediatelyAfterPodTraffic() {
         activity.monitoredIf(() -> true);
         idle(Purpose.PATH, PEERS);
-        pinger.advance(PodActivity.IDLE_AFTER_MILLIS);
+        pinger.advance(PodTrafficIdleTracker.IDLE_AFTER_MILLIS);
         replies.clear();
         pinger.advance(300_000);
         assertThat(replies).hasSize(10);

@@ -94,7 +94,7 @@ class PathsActorTest {
                                         _ -> (_, _, _) -> new FakeProber(),
                                         _ -> new FakeIkeProber(),
                                         _ -> _ -> {},
-                                        new PodActivity(MonotonicClock::nowMillis),
+                                        new PodTrafficIdleTracker(MonotonicClock::nowMillis),
                                         InstantSource.system()),
                                 statusRegistry,
                                 busy::get,
@@ -205,7 +205,9 @@ class PathsActorTest {
 
     private void startNewActor(ActorTestKit system, LongSupplier millis) {
         var now = new AtomicLong();
-        var activity = new PodActivity(() -> now.addAndGet(PodActivity.IDLE_AFTER_MILLIS));
+        var activity =
+                new PodTrafficIdleTracker(
+                        () -> now.addAndGet(PodTrafficIdleTracker.IDLE_AFTER_MILLIS));
         activity.monitoredIf(() -> true);
         var parts =
                 new PathController.Dependencies(
@@ -225,7 +227,7 @@ class PathsActorTest {
                         _ -> _ -> {},
                         activity,
                         InstantSource.system());
-        statusRegistry.publish(new StatusRegistry.Paths(new TreeMap<>(), false));
+        statusRegistry.publish(new StatusRegistry.PeerPaths(new TreeMap<>(), false));
         actor = system.spawn(PathsActor.create(parts, statusRegistry, busy::get, millis));
         actor.tell(new PathsActor.PlanApplied(plan));
     }

@@ -5,7 +5,7 @@ package io.selvedge.node.policy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.PodSource;
-import io.selvedge.driver.memory.MemoryAttachmentSource;
+import io.selvedge.driver.memory.MemoryPodAttachmentSource;
 import io.selvedge.driver.memory.MemoryPolicyTable;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
@@ -25,7 +25,7 @@ import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.policy.PodAttachment;
-import io.selvedge.plan.policy.PolicyResource.OpenPort;
+import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
 import io.selvedge.plan.service.RunningPod;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
@@ -60,7 +60,7 @@ class PolicyControllerTest {
                     new TreeMap<>(Map.of(NetworkPolicy.Direction.INGRESS, List.of())));
 
     private final MemoryPolicyTable table = new MemoryPolicyTable();
-    private final MemoryAttachmentSource bridge = new MemoryAttachmentSource();
+    private final MemoryPodAttachmentSource bridge = new MemoryPodAttachmentSource();
     private final StatusRegistry status = new StatusRegistry();
     private final List<NodeInput> published = new ArrayList<>();
     private final Map<Subject, NodePods> nodePods =
@@ -214,7 +214,7 @@ class PolicyControllerTest {
 
         assertThat(isOpen(WEB)).isTrue();
         assertThat(table.resources())
-                .contains(new OpenPort("veth2", WEB.addresses().getFirst(), mac));
+                .contains(new AllowedBridgePort("veth2", WEB.addresses().getFirst(), mac));
     }
 
     @Test

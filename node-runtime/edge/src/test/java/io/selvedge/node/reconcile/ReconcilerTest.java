@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.driver.memory.MemoryDriver;
 import io.selvedge.model.Cidr;
 import io.selvedge.node.status.ActiveProblems;
+import io.selvedge.node.status.ComponentHeartbeats;
 import io.selvedge.node.status.DriverOperationCounter;
-import io.selvedge.node.status.Heartbeats;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.plan.Conflist;
 import io.selvedge.plan.FilterResource;
@@ -38,7 +38,7 @@ class ReconcilerTest {
     private final DriverOperationCounter ledger = new DriverOperationCounter();
     private final ActiveProblems problems = new ActiveProblems();
     private final AtomicLong nanos = new AtomicLong();
-    private final Heartbeats heartbeats = new Heartbeats(nanos::get);
+    private final ComponentHeartbeats heartbeats = new ComponentHeartbeats(nanos::get);
     private final Plan plan = new SmallFabric("127.0.81.0/24", 2).plan(1);
     private final Reconciler reconciler =
             new Reconciler(

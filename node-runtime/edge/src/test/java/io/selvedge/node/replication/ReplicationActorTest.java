@@ -124,8 +124,8 @@ class ReplicationActorTest {
         var impostor = spawn(foreignFabric, 0, "impostor");
         edge.actor().tell(new ReplicationActor.AddressAssigned(fabric.address(1)));
         impostor.actor().tell(new ReplicationActor.AddressAssigned(fabric.address(0)));
-        edge.actor().tell(new ReplicationActor.UpdateReachable(subjects(0)));
-        impostor.actor().tell(new ReplicationActor.UpdateReachable(subjects(1)));
+        edge.actor().tell(new ReplicationActor.UpdateReachablePeers(subjects(0)));
+        impostor.actor().tell(new ReplicationActor.UpdateReachablePeers(subjects(1)));
         impostor.actor().tell(new ReplicationActor.Publish(foreignFabric.records()));
         connector.actor().tell(new ReplicationActor.Publish(fabric.records()));
         await().atMost(TIMEOUT)
@@ -137,8 +137,8 @@ class ReplicationActorTest {
     private void connect(RunningNode connector, RunningNode edge) {
         connector.actor().tell(new ReplicationActor.AddressAssigned(fabric.address(0)));
         edge.actor().tell(new ReplicationActor.AddressAssigned(fabric.address(1)));
-        connector.actor().tell(new ReplicationActor.UpdateReachable(subjects(1)));
-        edge.actor().tell(new ReplicationActor.UpdateReachable(subjects(0)));
+        connector.actor().tell(new ReplicationActor.UpdateReachablePeers(subjects(1)));
+        edge.actor().tell(new ReplicationActor.UpdateReachablePeers(subjects(0)));
     }
 
     private static SortedSet<Subject> subjects(int node) {

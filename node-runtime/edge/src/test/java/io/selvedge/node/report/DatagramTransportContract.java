@@ -23,7 +23,7 @@ abstract class DatagramTransportContract {
 
     private final List<String> received = new CopyOnWriteArrayList<>();
 
-    abstract DatagramTransport.Opener opener();
+    abstract DatagramTransport.Factory opener();
 
     @Test
     void deliversDatagramsWithSenderAddress() throws IOException {

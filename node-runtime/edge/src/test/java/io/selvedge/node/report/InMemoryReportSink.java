@@ -59,7 +59,7 @@ public final class InMemoryReportSink implements ReportSink {
         var inbox = inboxes.getOrDefault(node, ReceivedReportTracker.EMPTY);
         var next =
                 switch (message) {
-                    case ReportMessage.Hello hello -> inbox.open(hello);
+                    case ReportMessage.OpenEpoch hello -> inbox.open(hello);
                     case ReportMessage.Batch batch -> {
                         var taken = inbox.accept(batch);
                         append(node, batch.epoch(), taken);

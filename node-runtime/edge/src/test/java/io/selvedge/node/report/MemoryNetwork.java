@@ -15,7 +15,7 @@ import java.util.function.Predicate;
  * An in-memory network of {@link DatagramTransport}s within one process. Datagrams that match a
  * given predicate are dropped.
  */
-public final class MemoryNetwork implements DatagramTransport.Opener {
+public final class MemoryNetwork implements DatagramTransport.Factory {
     private final ConcurrentMap<IpAddress, BiConsumer<IpAddress, Bytes>> listening =
             new ConcurrentHashMap<>();
     private final Predicate<Bytes> shouldDrop;

@@ -6,7 +6,7 @@ class MemoryNetworkTest extends DatagramTransportContract {
     private final MemoryNetwork network = new MemoryNetwork(_ -> false);
 
     @Override
-    DatagramTransport.Opener opener() {
+    DatagramTransport.Factory opener() {
         return network;
     }
 }

@@ -11,13 +11,13 @@ import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.Gap;
 import io.selvedge.model.Report.PathKind;
-import io.selvedge.model.Report.Stage;
+import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.Subject;
 import io.selvedge.report.Outbox;
 import io.selvedge.report.OutboxSettings;
 import io.selvedge.report.ReportAck;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessage.FromGateway;
 import io.selvedge.wire.ReportMessage.FromNode;
@@ -136,7 +136,8 @@ public final class OutboxHarness {
             incarnation.outbox.add(
                     switch (number % 6) {
                         case 0, 3 -> new Report.RecordRejected("intruder", 1, cause);
-                        case 1 -> new Report.Tunnel(PEER, Stage.RELAYED, PathKind.RELAY, cause);
+                        case 1 ->
+                                new Report.Tunnel(PEER, TunnelStage.RELAYED, PathKind.RELAY, cause);
                         default -> new Report.Started(cause);
                     },
                     now());
@@ -298,7 +299,7 @@ public final class OutboxHarness {
                         }
                     }
                 }
-            } catch (MalformedRecord impossible) {
+            } catch (MalformedRecordException impossible) {
                 throw new AssertionError(impossible);
             }
         }
@@ -319,9 +320,9 @@ public final class OutboxHarness {
         var clock = new HybridTimestamp(Math.max(0, START_TIME.toEpochMilli() + millis), 0);
         return switch (receipt) {
             case ReportAck.EpochOpened(long epoch, long previousUpTo, boolean first) ->
-                    new ReportMessage.Welcome(
+                    new ReportMessage.EpochOpened(
                             KEY,
-                            ((ReportMessage.Hello) message).nonce(),
+                            ((ReportMessage.OpenEpoch) message).nonce(),
                             epoch,
                             previousUpTo,
                             first,

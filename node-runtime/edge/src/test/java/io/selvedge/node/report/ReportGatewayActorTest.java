@@ -16,10 +16,10 @@ import io.selvedge.node.report.ReportGatewayActor.ReportReceived;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.report.ReportAck;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.ReportMessage;
-import io.selvedge.wire.ReportMessage.Hello;
-import io.selvedge.wire.ReportMessage.Welcome;
+import io.selvedge.wire.ReportMessage.EpochOpened;
+import io.selvedge.wire.ReportMessage.OpenEpoch;
 import io.selvedge.wire.ReportMessageCodec;
 import java.time.Duration;
 import java.time.Instant;
@@ -135,10 +135,12 @@ class ReportGatewayActorTest {
 
     private ReportReceived hello(int node, long nonce, DatagramTransport transport) {
         var from = new ReportRouter.Sender(fabric.address(node), fabric.signer(node).key(), 150);
-        return new ReportReceived(from, new Hello(nonce, 0), transport, done::incrementAndGet);
+        return new ReportReceived(from, new OpenEpoch(nonce, 0), transport, done::incrementAndGet);
     }
 
-    /** A transport that records the time in each {@code Welcome} message that the gateway sends. */
+    /**
+     * A transport that records the time in each {@code EpochOpened} message that the gateway sends.
+     */
     private static final class RecordingTransport implements DatagramTransport {
         final List<HybridTimestamp> times = new CopyOnWriteArrayList<>();
 
@@ -148,10 +150,11 @@ class ReportGatewayActorTest {
                 var body =
                         SignedEnvelope.parse(SignedEnvelope.Kind.REPORTS, datagram)
                                 .open((_, _, _) -> true);
-                if (body != null && ReportMessageCodec.decode(body) instanceof Welcome welcome) {
+                if (body != null
+                        && ReportMessageCodec.decode(body) instanceof EpochOpened welcome) {
                     times.add(welcome.now());
                 }
-            } catch (MalformedRecord impossible) {
+            } catch (MalformedRecordException impossible) {
                 throw new AssertionError(impossible);
             }
         }

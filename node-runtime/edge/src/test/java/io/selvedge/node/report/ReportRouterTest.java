@@ -13,7 +13,7 @@ import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.wire.ReportMessage;
-import io.selvedge.wire.ReportMessage.Hello;
+import io.selvedge.wire.ReportMessage.OpenEpoch;
 import io.selvedge.wire.ReportMessageCodec;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -60,7 +60,7 @@ class ReportRouterTest {
         assertThat(received).isEmpty();
 
         router.accept(fabric.address(1), hello(fabric.signer(1)));
-        assertThat(received).containsExactly(new Hello(7, 0));
+        assertThat(received).containsExactly(new OpenEpoch(7, 0));
     }
 
     @Test
@@ -123,7 +123,7 @@ class ReportRouterTest {
     }
 
     private static Bytes hello(Signer signer) {
-        var body = ReportMessageCodec.encode(new Hello(7, 0));
+        var body = ReportMessageCodec.encode(new OpenEpoch(7, 0));
         return SignedEnvelope.sign(SignedEnvelope.Kind.REPORTS, signer, body);
     }
 }

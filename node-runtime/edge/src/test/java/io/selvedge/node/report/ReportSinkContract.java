@@ -13,7 +13,7 @@ import io.selvedge.report.ReportAck.EpochOpened;
 import io.selvedge.report.ReportAck.Journaled;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.FromNode;
-import io.selvedge.wire.ReportMessage.Hello;
+import io.selvedge.wire.ReportMessage.OpenEpoch;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -29,7 +29,7 @@ public abstract class ReportSinkContract {
 
     @Test
     void journalsEachSequenceNumberOnce() throws Exception {
-        assertThat(submit(new Hello(7, 0))).isEqualTo(new EpochOpened(1, 0, true));
+        assertThat(submit(new OpenEpoch(7, 0))).isEqualTo(new EpochOpened(1, 0, true));
         assertThat(submit(batch(1, 1, 3))).isEqualTo(new Journaled(1, 3));
         assertThat(submit(batch(1, 1, 3))).isEqualTo(new Journaled(1, 3));
         assertThat(submit(batch(1, 3, 4))).isEqualTo(new Journaled(1, 4));
@@ -38,17 +38,17 @@ public abstract class ReportSinkContract {
 
     @Test
     void ignoresOutOfOrderBatch() throws Exception {
-        submit(new Hello(7, 0));
+        submit(new OpenEpoch(7, 0));
         assertThat(submit(batch(1, 2, 3))).isEqualTo(new Journaled(1, 0));
         assertThat(journaled()).isEmpty();
     }
 
     @Test
     void newEpochReturnsLastNumberOfPreviousEpoch() throws Exception {
-        submit(new Hello(7, 0));
+        submit(new OpenEpoch(7, 0));
         submit(batch(1, 1, 3));
-        assertThat(submit(new Hello(8, 1))).isEqualTo(new EpochOpened(2, 3, false));
-        assertThat(submit(new Hello(8, 1))).isEqualTo(new EpochOpened(2, 3, false));
+        assertThat(submit(new OpenEpoch(8, 1))).isEqualTo(new EpochOpened(2, 3, false));
+        assertThat(submit(new OpenEpoch(8, 1))).isEqualTo(new EpochOpened(2, 3, false));
         assertThat(submit(batch(1, 4, 4))).isEqualTo(new Journaled(2, 0));
         assertThat(journaled()).containsExactly(1L, 2L, 3L);
     }

@@ -48,10 +48,10 @@ public final class ReportingNodes implements AutoCloseable {
             ActorTestKit.create(ManualTime.config().withFallback(ConfigFactory.load("fabric")));
     private final AtomicReference<Instant> now = new AtomicReference<>(Instant.now());
     private final SmallFabric fabric;
-    private final DatagramTransport.Opener network;
+    private final DatagramTransport.Factory network;
     private long starts;
 
-    public ReportingNodes(SmallFabric fabric, DatagramTransport.Opener network) {
+    public ReportingNodes(SmallFabric fabric, DatagramTransport.Factory network) {
         this.fabric = fabric;
         this.network = network;
     }
@@ -122,7 +122,9 @@ public final class ReportingNodes implements AutoCloseable {
                                         1_000L * ++starts)));
         actor.tell(new ReportsActor.UpdateView(fabric.view()));
         actor.tell(new ReportsActor.AddressAssigned(fabric.address(node)));
-        actor.tell(new ReportsActor.UpdateReachable(new TreeSet<>(Set.of(SmallFabric.subject(0)))));
+        actor.tell(
+                new ReportsActor.UpdateReachablePeers(
+                        new TreeSet<>(Set.of(SmallFabric.subject(0)))));
         return new RunningReporter(actor, queue, statusRegistry, inputs);
     }
 

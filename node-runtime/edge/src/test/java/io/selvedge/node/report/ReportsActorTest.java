@@ -115,7 +115,7 @@ class ReportsActorTest {
      * outbox would write.
      */
     static Stream<byte[]> garbage() {
-        var head = new OutboxLine.Head(1, 7, new HybridTimestamp(1, 0));
+        var head = new OutboxLine.Header(1, 7, new HybridTimestamp(1, 0));
         var report = new TimestampedReport(Instant.EPOCH, new HybridTimestamp(1, 1), decision(1));
         return Stream.of(
                 new byte[4_000],
@@ -194,7 +194,8 @@ class ReportsActorTest {
         try (var impostor = network.open(fabric.address(0), (_, _) -> received.set(true))) {
             nodes.advanceUntil(received::get);
             var key = fabric.signer(1).key();
-            var welcome = new ReportMessage.Welcome(key, 1_000, 9, 0, false, HybridTimestamp.ZERO);
+            var welcome =
+                    new ReportMessage.EpochOpened(key, 1_000, 9, 0, false, HybridTimestamp.ZERO);
             var body = ReportMessageCodec.encode(welcome);
             var forged = SignedEnvelope.sign(SignedEnvelope.Kind.REPORTS, fabric.signer(1), body);
             for (int i = 0; i < 20; i++) {

@@ -12,7 +12,7 @@ class SocketTransportTest extends DatagramTransportContract {
     private final int port = freePort();
 
     @Override
-    DatagramTransport.Opener opener() {
+    DatagramTransport.Factory opener() {
         return (own, received) ->
                 GossipSocket.open(own, port, "test-socket", received, new ActiveProblems());
     }

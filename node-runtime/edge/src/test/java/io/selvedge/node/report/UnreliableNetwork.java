@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * An in-memory network that drops, duplicates and reorders datagrams pseudo-randomly, based on a
  * seed. Thread-safe.
  */
-public final class UnreliableNetwork implements DatagramTransport.Opener {
+public final class UnreliableNetwork implements DatagramTransport.Factory {
     private final MemoryNetwork network = new MemoryNetwork(_ -> oneIn(8));
     private final SplittableRandom random;
 

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.dns.message.DomainName;
-import io.selvedge.dns.resolve.ResolveSettings;
+import io.selvedge.dns.resolve.ResolverSettings;
 import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.model.IpAddress;
 import java.net.InetSocketAddress;
@@ -26,7 +26,7 @@ class DnsSettingsTest {
         assertThat(settings.addresses()).containsExactly(IpAddress.parse("169.254.25.10"));
         assertThat(settings.server().resolve())
                 .isEqualTo(
-                        new ResolveSettings(
+                        new ResolverSettings(
                                 new ZoneSettings(
                                         DomainName.parse("cluster.local"),
                                         30,

@@ -10,7 +10,7 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.wire.MalformedRecord;
+import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.RecordCodec;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -47,7 +47,7 @@ final class FakeSignedRecords {
         var body = RecordCodec.body(header, RecordCodec.payload(payload));
         try {
             return SignedRecord.parse(RecordCodec.record(body, signature(body)));
-        } catch (MalformedRecord impossible) {
+        } catch (MalformedRecordException impossible) {
             throw new AssertionError(impossible);
         }
     }

@@ -35,7 +35,7 @@ class FileRecordStoreTest {
     void loadsAppendedRecordsWithoutVerifyingSignatures() throws IOException {
         append(RECORDS);
 
-        assertThat(load()).isEqualTo(new FileRecordStore.Loaded(RECORDS, NO_DAMAGE));
+        assertThat(load()).isEqualTo(new FileRecordStore.LoadedRecords(RECORDS, NO_DAMAGE));
         assertThat(verified).isZero();
     }
 
@@ -64,11 +64,11 @@ class FileRecordStoreTest {
             assertThat(load())
                     .as("truncated after %d bytes", length)
                     .isEqualTo(
-                            new FileRecordStore.Loaded(
+                            new FileRecordStore.LoadedRecords(
                                     RECORDS.subList(0, good), found(length % frame, false, false)));
 
             append(RECORDS);
-            assertThat(load()).isEqualTo(new FileRecordStore.Loaded(RECORDS, NO_DAMAGE));
+            assertThat(load()).isEqualTo(new FileRecordStore.LoadedRecords(RECORDS, NO_DAMAGE));
         }
     }
 
@@ -78,7 +78,7 @@ class FileRecordStoreTest {
         disk.append(LOG, new byte[5_000]);
 
         assertThat(load())
-                .isEqualTo(new FileRecordStore.Loaded(RECORDS, found(5_000, false, false)));
+                .isEqualTo(new FileRecordStore.LoadedRecords(RECORDS, found(5_000, false, false)));
     }
 
     @Test
@@ -101,10 +101,11 @@ class FileRecordStoreTest {
             assertThat(load(corruptDisk))
                     .as("corrupt at byte %d", at)
                     .isEqualTo(
-                            new FileRecordStore.Loaded(
+                            new FileRecordStore.LoadedRecords(
                                     rest, found(0, true, false, LOG + ".broken")));
             assertThat(corruptDisk.read(LOG + ".broken")).isEqualTo(broken);
-            assertThat(load(corruptDisk)).isEqualTo(new FileRecordStore.Loaded(rest, NO_DAMAGE));
+            assertThat(load(corruptDisk))
+                    .isEqualTo(new FileRecordStore.LoadedRecords(rest, NO_DAMAGE));
         }
         assertThat(verified).isZero();
     }
@@ -132,9 +133,10 @@ class FileRecordStoreTest {
         append(RECORDS);
         disk.delete(StoreHmacKey.NAME);
 
-        assertThat(load()).isEqualTo(new FileRecordStore.Loaded(RECORDS, found(0, false, true)));
+        assertThat(load())
+                .isEqualTo(new FileRecordStore.LoadedRecords(RECORDS, found(0, false, true)));
         assertThat(verified).isEqualTo(RECORDS.size());
-        assertThat(load()).isEqualTo(new FileRecordStore.Loaded(RECORDS, NO_DAMAGE));
+        assertThat(load()).isEqualTo(new FileRecordStore.LoadedRecords(RECORDS, NO_DAMAGE));
         assertThat(verified).isEqualTo(RECORDS.size());
     }
 
@@ -144,7 +146,7 @@ class FileRecordStoreTest {
             append(RECORDS);
             disk.flipBit(StoreHmacKey.NAME, bit);
             assertThat(load())
-                    .isEqualTo(new FileRecordStore.Loaded(RECORDS, found(0, false, true)));
+                    .isEqualTo(new FileRecordStore.LoadedRecords(RECORDS, found(0, false, true)));
         }
     }
 
@@ -153,7 +155,8 @@ class FileRecordStoreTest {
         append(RECORDS);
         StoreHmacKey.generate(disk, new SplittableRandom(77));
 
-        assertThat(load()).isEqualTo(new FileRecordStore.Loaded(RECORDS, found(0, false, true)));
+        assertThat(load())
+                .isEqualTo(new FileRecordStore.LoadedRecords(RECORDS, found(0, false, true)));
         assertThat(load().report()).isEqualTo(NO_DAMAGE);
     }
 
@@ -263,7 +266,8 @@ class FileRecordStoreTest {
             first.append(RECORDS);
         }
         try (var again = FileRecordStore.open(directory, random(), this::verify)) {
-            assertThat(again.load()).isEqualTo(new FileRecordStore.Loaded(RECORDS, NO_DAMAGE));
+            assertThat(again.load())
+                    .isEqualTo(new FileRecordStore.LoadedRecords(RECORDS, NO_DAMAGE));
             again.drop(RECORDS.subList(0, 1));
             assertThat(again.read(RECORDS.get(1).hash())).isEqualTo(RECORDS.get(1));
         }
@@ -280,11 +284,11 @@ class FileRecordStoreTest {
         }
     }
 
-    private FileRecordStore.Loaded load() throws IOException {
+    private FileRecordStore.LoadedRecords load() throws IOException {
         return load(disk);
     }
 
-    private FileRecordStore.Loaded load(InMemoryFileStorage from) throws IOException {
+    private FileRecordStore.LoadedRecords load(InMemoryFileStorage from) throws IOException {
         try (var file = FileRecordStore.open(from, random(), this::verify)) {
             return file.load();
         }

@@ -161,11 +161,11 @@ class StoreCrashTest {
         for (int cut = 1; cut < 60; cut++) {
             var random = new SplittableRandom(cut);
             var disk = new InMemoryFileStorage();
-            var acknowledged = SequenceFile.FIRST;
+            var acknowledged = ReservedVersionFile.FIRST;
             for (int run = 0; run < 10; run++) {
                 disk.cutPowerAfter(1 + (cut + run) % 13);
                 try {
-                    var versions = SequenceFile.open(disk, "sequence");
+                    var versions = ReservedVersionFile.open(disk, "sequence");
                     assertThat(versions.reserved()).isGreaterThanOrEqualTo(acknowledged);
                     for (int i = 0; i < 30; i++) {
                         var upTo = new RecordVersion(1, versions.reserved().sequence() + 64);
@@ -177,7 +177,7 @@ class StoreCrashTest {
                 }
                 disk.losePower(random);
             }
-            assertThat(acknowledged).isGreaterThan(SequenceFile.FIRST);
+            assertThat(acknowledged).isGreaterThan(ReservedVersionFile.FIRST);
         }
     }
 

@@ -4,7 +4,7 @@ package io.selvedge.node.testing;
 
 import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.NodeCheckResult;
-import io.selvedge.node.status.OwnHealth;
+import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.paths.PathHealth;
 import java.util.List;
 
@@ -23,7 +23,7 @@ public final class NodeCheckResults {
                 node,
                 true,
                 PathHealth.HEALTHY,
-                OwnHealth.Reason.NONE,
+                LocalNodeHealth.Reason.NONE,
                 "",
                 failedPeers.isEmpty() ? PathHealth.HEALTHY : PathHealth.DEGRADED,
                 healthyTunnels,

@@ -11,8 +11,8 @@ import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.PolicyIndex;
 import io.selvedge.model.PolicyIntent;
+import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
@@ -24,7 +24,7 @@ import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planner;
-import io.selvedge.replication.policy.PolicyPacker;
+import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
@@ -212,7 +212,7 @@ public final class SmallFabric {
     /** Returns the records of a policy snapshot with the index last, without adding them. */
     public List<SignedRecord> policySnapshot(PolicyIntent intent) {
         var cluster = subject(0).cluster();
-        var packed = new PolicyPacker().pack(intent, Set.of());
+        var packed = new PolicyRecordPacker().pack(intent, Set.of());
         var version = new RecordVersion(1, ++sequence);
         var signed = new ArrayList<SignedRecord>();
         for (var bucket : packed.buckets().values()) {
@@ -220,7 +220,10 @@ public final class SmallFabric {
         }
         signed.add(
                 authority.sign(
-                        PolicyIndex.subject(cluster), PolicyIndex.SCOPE, version, packed.index()));
+                        PolicySnapshotIndex.subject(cluster),
+                        PolicySnapshotIndex.SCOPE,
+                        version,
+                        packed.index()));
         return signed;
     }
 

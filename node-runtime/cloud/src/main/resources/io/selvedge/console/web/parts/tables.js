@@ -29,7 +29,7 @@ export function TunnelTable({ tunnels }) {
   }} />`;
 }
 
-export function ClusterTable({ clusters }) {
+export function RemoteClusterTable({ clusters }) {
   return html`<${Table} label="Other clusters" rows=${clusters} rowKey=${(cluster) => cluster.name} columns=${{
     Cluster: (cluster) => cluster.name,
     Path: (cluster) => html`<${Status} state=${cluster.state} />`,

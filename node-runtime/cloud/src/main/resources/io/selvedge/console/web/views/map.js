@@ -11,7 +11,7 @@ import { fabricScene, fitsDiagram, nodeScene, siteScene } from '../map/scenes.js
 import { NodeGrid, SiteGrid } from '../map/tiles.js';
 import { Card, Empty, Heading, Loaded, Pager, Search, StateFilter, Table, offsetOf } from '../parts/common.js';
 import { Counts, NODE_STATES, Status, TUNNEL_STATES, plural } from '../parts/status.js';
-import { ClusterTable, NodeTable, TunnelTable } from '../parts/tables.js';
+import { RemoteClusterTable, NodeTable, TunnelTable } from '../parts/tables.js';
 
 const NODES_PER_GRID = 200;
 const ROWS_PER_TABLE = 50;
@@ -43,7 +43,7 @@ function LargeMap({ overview, params, site, selected, nodes }) {
       <${NodeGrid} nodes=${data.nodes} selected=${params.node} />
       <${Pager} total=${data.total} size=${NODES_PER_GRID} />
     </section>`}<//>`}
-    ${!scene && overview.clusters.length > 0 && html`<${ClusterTable} clusters=${overview.clusters} />`}`;
+    ${!scene && overview.clusters.length > 0 && html`<${RemoteClusterTable} clusters=${overview.clusters} />`}`;
 }
 
 function Picture({ overview, params }) {
@@ -60,7 +60,7 @@ function Picture({ overview, params }) {
       note=${matches ? `${plural(nodes.data.total, 'matching node')}` : plural(overview.sites.length, 'site')}>
       ${!overview.sites.length ? html`<${Empty} title=${at ? 'The fabric had no nodes at this time' : 'The fabric has no nodes yet'} />`
         : small ? html`<${Diagram} label="Map of the fabric" scene=${fabricScene(overview, params, matches)} /><${Legend} />
-          ${overview.clusters.some((each) => each.translations.length > 0) && html`<${ClusterTable} clusters=${overview.clusters} />`}`
+          ${overview.clusters.some((each) => each.translations.length > 0) && html`<${RemoteClusterTable} clusters=${overview.clusters} />`}`
         : html`<${LargeMap} overview=${overview} params=${params} site=${site} selected=${selected ?? (node && request.data)} nodes=${nodes} />`}
     <//>
     <aside aria-label="Details">
@@ -86,7 +86,7 @@ function Tables({ overview, params: { at, node, q, site, state } }) {
         Evidence: (each) => (each.confirmed ? 'Confirmed by later reports' : 'As last reported before contact was lost'),
       }} />
     <//>`}
-    ${overview.clusters.length > 0 && html`<${Card} title="Other clusters"><${ClusterTable} clusters=${overview.clusters} /><//>`}
+    ${overview.clusters.length > 0 && html`<${Card} title="Other clusters"><${RemoteClusterTable} clusters=${overview.clusters} /><//>`}
     ${!node && html`<${Card} title=${plural(sites.length, 'site')}>
       <${Table} label="Sites" rows=${sites.slice(siteOffset, siteOffset + ROWS_PER_TABLE)} rowKey=${(each) => each.name}
         empty="No sites match" columns=${{

@@ -19,7 +19,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.policy.PolicyChange;
 import io.selvedge.plan.policy.PolicyResource;
-import io.selvedge.plan.policy.PolicyResource.OpenPort;
+import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -418,7 +418,9 @@ public final class NftPolicyTable implements PolicyTable {
     private static Stream<IpAddress> addresses(Collection<PolicyResource> resources) {
         return resources.stream()
                 .flatMap(each ->
-                        each instanceof OpenPort port ? Stream.of(port.address()) : Stream.empty());
+                        each instanceof AllowedBridgePort port
+                                ? Stream.of(port.address())
+                                : Stream.empty());
     }
 
     private int write(

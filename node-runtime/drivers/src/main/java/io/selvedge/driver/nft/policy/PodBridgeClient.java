@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft.policy;
 
-import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.driver.netlink.NetlinkMessage;
 import io.selvedge.driver.netlink.NetlinkRequest;
@@ -94,7 +94,7 @@ record PodBridgeClient(Netlink netlink) {
         execute(link(GET_LINK, bridge), collect);
         var peers = new ArrayList<NetlinkRequest>();
         execute(
-                link(GET_LINK, ProbeNamespace.VETH_NAME),
+                link(GET_LINK, ProbePodNamespace.VETH_NAME),
                 reply -> {
                     var port = reply.skip(LINK_HEADER_BYTES);
                     var index = port.get(PEER).bytes();

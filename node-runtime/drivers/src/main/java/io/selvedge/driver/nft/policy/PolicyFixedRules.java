@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft.policy;
 
-import io.selvedge.driver.ip.ProbeNamespace;
+import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.nft.NftTable;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.model.Cidr;
@@ -60,7 +60,7 @@ record PolicyFixedRules(
 
     private static final Pattern DEVICE_NAME = Pattern.compile("[A-Za-z0-9_.-]{1,15}");
     private static final String EMPTY_LIST = "{  }";
-    private static final String PROBE = '"' + ProbeNamespace.VETH_NAME + '"';
+    private static final String PROBE = '"' + ProbePodNamespace.VETH_NAME + '"';
     private static final String DISCOVERY =
             "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } ip6 hoplimit 255";
     private static final String LISTENER_REPORT =

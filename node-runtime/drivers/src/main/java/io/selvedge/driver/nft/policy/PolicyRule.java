@@ -7,7 +7,7 @@ import io.selvedge.driver.nft.NftTransaction;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Digests;
 import io.selvedge.model.TransportProtocol;
-import io.selvedge.plan.policy.PolicyResource.Side;
+import io.selvedge.plan.policy.PolicyResource.ConnectionSide;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.HexFormat;
@@ -59,7 +59,7 @@ record PolicyRule(String comment, Bytes expressions) {
     }
 
     /** Looks up one end of the connection. It is false for a connection of the other family. */
-    static Condition address(Side side, boolean v6, String set, boolean negated) {
+    static Condition address(ConnectionSide side, boolean v6, String set, boolean negated) {
         return rule -> {
             loadAddress(rule, side, v6);
             lookUp(rule, set, negated);
@@ -103,7 +103,7 @@ record PolicyRule(String comment, Bytes expressions) {
         return rule -> {
             int next = FIRST_REGISTER + (v6 ? 4 : 1);
             requireProtocol(rule, protocol);
-            loadAddress(rule, Side.SERVER, v6);
+            loadAddress(rule, ConnectionSide.SERVER, v6);
             expression(rule, "ct").number(1, next).number(2, CT_PROTOCOL).end().end();
             load(rule, CT_SOURCE_PORT, REPLY, next + 1);
             lookUp(rule, set, false);
@@ -132,8 +132,8 @@ record PolicyRule(String comment, Bytes expressions) {
         compare(rule, EQUAL, new byte[] {number(protocol)});
     }
 
-    private static void loadAddress(NetlinkRequest rule, Side side, boolean v6) {
-        int direction = side == Side.CLIENT ? ORIGINAL : REPLY;
+    private static void loadAddress(NetlinkRequest rule, ConnectionSide side, boolean v6) {
+        int direction = side == ConnectionSide.CLIENT ? ORIGINAL : REPLY;
         load(rule, v6 ? CT_SOURCE_IPV6 : CT_SOURCE_IPV4, direction, FIRST_REGISTER);
     }
 

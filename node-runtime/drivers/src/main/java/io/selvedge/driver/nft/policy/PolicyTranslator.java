@@ -15,12 +15,12 @@ import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.plan.policy.PolicyResource;
 import io.selvedge.plan.policy.PolicyResource.AddressElement;
+import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
 import io.selvedge.plan.policy.PolicyResource.Chain;
 import io.selvedge.plan.policy.PolicyResource.ChainRule;
 import io.selvedge.plan.policy.PolicyResource.CidrElement;
 import io.selvedge.plan.policy.PolicyResource.Hook;
 import io.selvedge.plan.policy.PolicyResource.Match;
-import io.selvedge.plan.policy.PolicyResource.OpenPort;
 import io.selvedge.plan.policy.PolicyResource.PodChain;
 import io.selvedge.plan.policy.PolicyResource.PortElement;
 import io.selvedge.plan.policy.PolicyResource.Verdict;
@@ -69,7 +69,7 @@ final class PolicyTranslator {
      * The part of the tables that a change affects, before and after the change. A set is listed
      * with only its affected elements, and is missing from a state in which it does not exist.
      */
-    record Difference(
+    record TableChange(
             Map<NftTableName, PolicyTableState> from, Map<NftTableName, PolicyTableState> to) {}
 
     private sealed interface TableObject {}
@@ -116,17 +116,17 @@ final class PolicyTranslator {
     }
 
     /** Applies a change that {@link #canAdd} accepts, and returns its effect on the tables. */
-    Difference apply(Collection<PolicyResource> removed, Collection<PolicyResource> added) {
+    TableChange apply(Collection<PolicyResource> removed, Collection<PolicyResource> added) {
         var addresses =
                 localAddresses(Stream.concat(removed.stream(), added.stream()))
                         .collect(Collectors.toSet());
         var existed = new HashMap<NamedSet, Boolean>();
 
         boolean isolatedBefore = podChains > 0;
-        var from = new Collector(-1, existed);
+        var from = new ObjectCollector(-1, existed);
         addresses.forEach(from::collectPod);
         removed.forEach(from::collect);
-        var to = new Collector(1, existed);
+        var to = new ObjectCollector(1, existed);
         added.forEach(to::collect);
         addresses.forEach(to::collectPod);
         existed.forEach((set, existedBefore) -> {
@@ -145,7 +145,7 @@ final class PolicyTranslator {
                     .chains()
                     .putAll(baseChains(NftTableName.POLICY, !isolatedBefore));
         }
-        return new Difference(from.tables, to.tables);
+        return new TableChange(from.tables, to.tables);
     }
 
     private static Map<String, List<PolicyRule>> baseChains(NftTableName family, boolean isolated) {
@@ -164,7 +164,7 @@ final class PolicyTranslator {
 
     private static Stream<IpAddress> localAddresses(Stream<PolicyResource> resources) {
         return resources.mapMulti((resource, addresses) -> {
-            if (resource instanceof OpenPort port) {
+            if (resource instanceof AllowedBridgePort port) {
                 addresses.accept(port.address());
             } else if (resource instanceof PodChain pod) {
                 addresses.accept(pod.address());
@@ -182,7 +182,7 @@ final class PolicyTranslator {
     }
 
     /** Collects the objects that a change removes (sign -1) or adds (sign +1). */
-    private final class Collector {
+    private final class ObjectCollector {
         private final Map<NftTableName, PolicyTableState> tables =
                 new EnumMap<>(NftTableName.class);
         private final int sign;
@@ -190,7 +190,7 @@ final class PolicyTranslator {
         /** Whether each set that the change affects existed before the change. */
         private final Map<NamedSet, Boolean> existed;
 
-        Collector(int sign, Map<NamedSet, Boolean> existed) {
+        ObjectCollector(int sign, Map<NamedSet, Boolean> existed) {
             this.sign = sign;
             this.existed = existed;
             fixed.families().forEach(family -> tables.put(family, new PolicyTableState()));
@@ -198,7 +198,7 @@ final class PolicyTranslator {
 
         void collect(PolicyResource resource) {
             switch (resource) {
-                case OpenPort port -> updatePod(port.address(), port);
+                case AllowedBridgePort port -> updatePod(port.address(), port);
                 case PodChain pod -> {
                     podChains += sign;
                     updatePod(pod.address(), pod);
@@ -238,7 +238,7 @@ final class PolicyTranslator {
                 }
             }
             for (var resource : resources) {
-                if (resource instanceof OpenPort port) {
+                if (resource instanceof AllowedBridgePort port) {
                     addPort(port, hooks);
                 }
             }
@@ -271,7 +271,7 @@ final class PolicyTranslator {
                     NftTableName.POLICY, hook + "_pods" + version, NftElement.of(address, address));
         }
 
-        private void addPort(OpenPort port, Set<Hook> hooks) {
+        private void addPort(AllowedBridgePort port, Set<Hook> hooks) {
             var device = PolicyTableState.device(port.hostInterface());
             var address = port.address().bytes();
             int version = version(port.address());
@@ -399,7 +399,7 @@ final class PolicyTranslator {
             }
             case Match.PortRange(var protocol, int first, int last) ->
                     List.of(PolicyRule.portRange(protocol, first, last));
-            case Match.Translated() -> List.of(PolicyRule.translated());
+            case Match.DestinationTranslated() -> List.of(PolicyRule.translated());
             case Match.PortSet(var set) -> {
                 var name = declare(SetType.PORTS.nftName(set, v6), sets);
                 yield Stream.of(TransportProtocol.values())

@@ -62,7 +62,7 @@ public final class NftServiceTable implements ServiceTable {
     }
 
     @Override
-    public int sync(ServiceRulesNodeConfig baseConfig, Frontends all) throws IOException {
+    public int sync(ServiceRulesNodeConfig baseConfig, FrontendSource all) throws IOException {
         rules = null;
         nftables.startTracking();
         var table = nftables.read(NftTableName.SERVICES);

@@ -30,15 +30,15 @@ import io.selvedge.plan.policy.PolicyChange;
 import io.selvedge.plan.policy.PolicyCompiler;
 import io.selvedge.plan.policy.PolicyResource;
 import io.selvedge.plan.policy.PolicyResource.AddressElement;
+import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
 import io.selvedge.plan.policy.PolicyResource.Chain;
 import io.selvedge.plan.policy.PolicyResource.ChainRule;
 import io.selvedge.plan.policy.PolicyResource.CidrElement;
+import io.selvedge.plan.policy.PolicyResource.ConnectionSide;
 import io.selvedge.plan.policy.PolicyResource.Hook;
 import io.selvedge.plan.policy.PolicyResource.Match;
-import io.selvedge.plan.policy.PolicyResource.OpenPort;
 import io.selvedge.plan.policy.PolicyResource.PodChain;
 import io.selvedge.plan.policy.PolicyResource.PortElement;
-import io.selvedge.plan.policy.PolicyResource.Side;
 import io.selvedge.plan.policy.PolicyResource.Verdict;
 import io.selvedge.plan.policy.RandomPolicyWorld;
 import io.selvedge.plan.service.DnsFallbackPlan;
@@ -194,7 +194,10 @@ class PolicyTableNetnsIT {
         var clients = List.of(pod(3, v6), remote(v6), pod(4, v6));
         var all = openPorts(2, 3, 4);
         all.addAll(
-                isolate(server, Hook.INGRESS, allow(new Match.Address(Side.CLIENT, "a", false))));
+                isolate(
+                        server,
+                        Hook.INGRESS,
+                        allow(new Match.Address(ConnectionSide.CLIENT, "a", false))));
         all.addAll(isolate(server, Hook.EGRESS));
         clients.forEach(client -> all.add(new AddressElement("a", client)));
         sync(all);
@@ -237,7 +240,7 @@ class PolicyTableNetnsIT {
                 "table %s proxy { chain pre { type nat hook prerouting priority dstnat; %1$s daddr %s dnat to %s; }; }\n"
                         .formatted(v6 ? "ip6" : "ip", service, remote(v6)));
         var all = openPorts(2);
-        all.addAll(isolate(client, Hook.EGRESS, allow(new Match.Translated())));
+        all.addAll(isolate(client, Hook.EGRESS, allow(new Match.DestinationTranslated())));
         sync(all);
 
         assertThat(connects(client, remote(v6))).isFalse();
@@ -384,7 +387,7 @@ class PolicyTableNetnsIT {
         assertThat(receivers(5, BROADCAST, announcement(mac(5), reused, reused))).contains(3);
         table.forgetConnections(List.of(reused));
         var added = isolate(reused, Hook.INGRESS);
-        added.add(new OpenPort("veth5", reused, Bytes.EMPTY));
+        added.add(new AllowedBridgePort("veth5", reused, Bytes.EMPTY));
         table.change(new PolicyChange(List.of(), added));
 
         assertThat(node.exec("ip neighbor show " + reused)).doesNotContain("02:00:00:00:00:02");
@@ -482,10 +485,12 @@ class PolicyTableNetnsIT {
                 isolate(
                         server,
                         Hook.INGRESS,
-                        allow(new Match.CidrSet(Side.CLIENT, "c"), new Match.PortSet("p")),
+                        allow(
+                                new Match.CidrSet(ConnectionSide.CLIENT, "c"),
+                                new Match.PortSet("p")),
                         allow(
                                 new Match.Cidrs(
-                                        Side.CLIENT,
+                                        ConnectionSide.CLIENT,
                                         List.of(Cidr.parse("0.0.0.0/0"), Cidr.parse("::/0"))),
                                 new Match.PortRange(TCP, 70, 90))));
         all.add(new PortElement("p", server, UDP, 80));
@@ -630,7 +635,7 @@ class PolicyTableNetnsIT {
     @Test
     void addressFamilyGetsRulesOnlyOnceItHasPods() throws IOException {
         var onlyV4 = CIDRS.subList(0, 1);
-        var fromClients = allow(new Match.Address(Side.CLIENT, "clients", false));
+        var fromClients = allow(new Match.Address(ConnectionSide.CLIENT, "clients", false));
         var all = isolate(pod(2, false), Hook.INGRESS, fromClients);
         all.add(new AddressElement("clients", remote(true)));
         table.sync("cni0", onlyV4, all);
@@ -653,7 +658,7 @@ class PolicyTableNetnsIT {
             var address = CIDRS.getFirst().address(2 + chain % 250);
             var rule =
                     allow(
-                            new Match.Address(Side.CLIENT, "s" + chain % 200, false),
+                            new Match.Address(ConnectionSide.CLIENT, "s" + chain % 200, false),
                             new Match.PortRange(TCP, 80, 80));
             all.add(new Chain("c" + chain, List.of(rule, drop(Hook.INGRESS))));
             if (chain < 500) {
@@ -675,7 +680,7 @@ class PolicyTableNetnsIT {
             var added = isolate(address, Hook.INGRESS);
             added.addAll(
                     List.of(
-                            new OpenPort("new" + i, address, Bytes.EMPTY),
+                            new AllowedBridgePort("new" + i, address, Bytes.EMPTY),
                             new AddressElement("s1", address)));
             long start = threads.getCurrentThreadCpuTime();
             assertThat(table.change(new PolicyChange(List.of(), added))).isLessThan(20);
@@ -711,20 +716,20 @@ class PolicyTableNetnsIT {
 
     private static List<PolicyResource> withoutPorts(List<PolicyResource> compiled) {
         return new ArrayList<>(
-                compiled.stream().filter(each -> !(each instanceof OpenPort)).toList());
+                compiled.stream().filter(each -> !(each instanceof AllowedBridgePort)).toList());
     }
 
     private static List<PolicyResource> openPorts(int... hosts) {
         var ports = new ArrayList<PolicyResource>();
         for (int host : hosts) {
-            ports.add(new OpenPort("veth" + host, pod(host, false), Bytes.EMPTY));
-            ports.add(new OpenPort("veth" + host, pod(host, true), Bytes.EMPTY));
+            ports.add(new AllowedBridgePort("veth" + host, pod(host, false), Bytes.EMPTY));
+            ports.add(new AllowedBridgePort("veth" + host, pod(host, true), Bytes.EMPTY));
         }
         return ports;
     }
 
-    private static OpenPort openPortWithMac(int host) {
-        return new OpenPort("veth" + host, pod(host, false), Bytes.ofHex(mac(host)));
+    private static AllowedBridgePort openPortWithMac(int host) {
+        return new AllowedBridgePort("veth" + host, pod(host, false), Bytes.ofHex(mac(host)));
     }
 
     private static List<PolicyResource> isolate(IpAddress pod, Hook hook, ChainRule... allowed) {

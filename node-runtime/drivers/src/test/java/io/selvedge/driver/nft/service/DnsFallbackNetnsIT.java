@@ -11,7 +11,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.DnsFallbackPlan;
 import io.selvedge.plan.service.DnsFallbackPlan.Redirect;
-import io.selvedge.plan.service.PodDnsPath;
+import io.selvedge.plan.service.PodDnsAddresses;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -96,7 +96,8 @@ class DnsFallbackNetnsIT {
             QUERIED.forEach(address -> reused.add(inside(client, () -> udp(address))));
         }
         var pods = List.of(Cidr.parse("10.244.1.0/24"), Cidr.parse("fd00:1::/64"));
-        new DnsNatTable(node.commands()).apply(new PodDnsPath(pods, DNS, List.of(KUBE_DNS)), false);
+        new DnsNatTable(node.commands())
+                .apply(new PodDnsAddresses(pods, DNS, List.of(KUBE_DNS)), false);
         table.apply(REDIRECT);
         start();
     }

@@ -32,19 +32,19 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TransportProtocol;
-import io.selvedge.plan.CloudPlan;
+import io.selvedge.plan.CloudAccessPlan;
 import io.selvedge.plan.HostNat;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.policy.PolicyChange;
 import io.selvedge.plan.policy.PolicyResource;
 import io.selvedge.plan.policy.PolicyResource.AddressElement;
+import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
 import io.selvedge.plan.policy.PolicyResource.Chain;
 import io.selvedge.plan.policy.PolicyResource.ChainRule;
+import io.selvedge.plan.policy.PolicyResource.ConnectionSide;
 import io.selvedge.plan.policy.PolicyResource.Hook;
 import io.selvedge.plan.policy.PolicyResource.Match;
-import io.selvedge.plan.policy.PolicyResource.OpenPort;
 import io.selvedge.plan.policy.PolicyResource.PodChain;
-import io.selvedge.plan.policy.PolicyResource.Side;
 import io.selvedge.plan.policy.PolicyResource.Verdict;
 import io.selvedge.plan.service.DnsFallbackPlan;
 import io.selvedge.plan.service.ServiceFrontend;
@@ -181,7 +181,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
         syncAll(tcp(vip, server), frontend(NODE_PORT, gateway, TCP, 30080, 0, server));
         var allow =
                 List.<Match>of(
-                        new Match.Address(Side.CLIENT, "clients", false),
+                        new Match.Address(ConnectionSide.CLIENT, "clients", false),
                         new Match.PortRange(TransportProtocol.TCP, 8080, 8080));
         var drop = new ChainRule(List.of(), new Verdict.Drop(Direction.INGRESS));
         var dropEgress = new ChainRule(List.of(), new Verdict.Drop(Direction.EGRESS));
@@ -193,8 +193,8 @@ class ServiceTableNetnsIT extends ServiceTableContract {
         var all = new ArrayList<>(clients);
         all.addAll(
                 List.of(
-                        new OpenPort("veth10", IpAddress.parse(client), Bytes.EMPTY),
-                        new OpenPort("veth11", backend, Bytes.EMPTY),
+                        new AllowedBridgePort("veth10", IpAddress.parse(client), Bytes.EMPTY),
+                        new AllowedBridgePort("veth11", backend, Bytes.EMPTY),
                         new Chain("in", List.of(new ChainRule(allow, new Verdict.Accept()), drop)),
                         new Chain("out", List.of(dropEgress)),
                         new PodChain(backend, Hook.INGRESS, "in"),
@@ -411,7 +411,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                         new TreeMap<>(),
                         new TreeMap<>(),
                         List.of(),
-                        new HostNat.ApiRelay(BASE_CONFIG.gateways(), servers),
+                        new HostNat.ApiServerRelay(BASE_CONFIG.gateways(), servers),
                         new TreeSet<>());
         var plan =
                 new Plan(
@@ -423,7 +423,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                         new TreeMap<>(),
                         new TreeMap<>(),
                         new TreeMap<>(),
-                        new CloudPlan(
+                        new CloudAccessPlan(
                                 List.of(), List.of(), new TreeMap<>(), new TreeMap<>(), hosts));
         host.node.exec(
                 "nft -f -",

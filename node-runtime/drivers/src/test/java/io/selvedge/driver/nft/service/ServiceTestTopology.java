@@ -126,7 +126,7 @@ final class ServiceTestTopology implements AutoCloseable {
                             new FilterResource.ClusterCidr(cidrs.get(0)),
                             new FilterResource.FabricCidr(cidrs.get(1)),
                             new FilterResource.ServiceCidr(cidrs.get(2)),
-                            new FilterResource.OwnPods(own),
+                            new FilterResource.LocalPodCidr(own),
                             new FilterResource.AllowedPair(own, own),
                             new FilterResource.AllowedPair(own, cidrs.get(4)),
                             new FilterResource.AllowedPair(cidrs.get(4), own)));

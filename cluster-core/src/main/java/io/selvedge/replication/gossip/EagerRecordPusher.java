@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.gossip;
+
+import io.selvedge.model.RecordType;
+import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.ratelimit.TokenBucket;
+import io.selvedge.replication.index.IndexEntry;
+import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.RecordSlotEntries;
+import io.selvedge.replication.index.ScopeIndex;
+import io.selvedge.replication.record.SignedRecord;
+import java.time.Instant;
+import java.util.Collection;
+import org.jspecify.annotations.Nullable;
+
+/** Forwards each new record immediately to a few neighbours, which forward it in turn. */
+final class EagerRecordPusher {
+    private final TokenBucket services = new TokenBucket(FloodLimits.SERVICE_PUSH, Instant.EPOCH);
+    private final TokenBucket policies = new TokenBucket(FloodLimits.SERVICE_PUSH, Instant.EPOCH);
+    private final RecordSet records;
+    private final ReplicatedScopes replicated;
+    private final GossipNeighbours neighbourhood;
+    private final GossipSettings settings;
+
+    EagerRecordPusher(
+            RecordSet records,
+            ReplicatedScopes replicated,
+            GossipNeighbours neighbourhood,
+            GossipSettings settings) {
+        this.records = records;
+        this.replicated = replicated;
+        this.neighbourhood = neighbourhood;
+        this.settings = settings;
+    }
+
+    /**
+     * Queues a newly stored record for the neighbours that should receive it.
+     *
+     * @param from the sender; null if the record was published locally
+     */
+    void forward(SignedRecord record, @Nullable GossipNeighbour from, GossipEffects effects) {
+        var index = records.index(record.scope());
+        boolean urgent = record.header().type().equals(RecordType.REVOCATION);
+        if (index == null
+                || (from != null
+                        && !urgent
+                        && (replicated.isCatchingUp(index.hash(), effects.tick)
+                                || isBulk(record, from, effects)))) {
+            return;
+        }
+        var entry = RecordSlotEntries.of(IndexEntry.of(record));
+        effects.targets(index.scope(), urgent, () -> targets(index, urgent, from, effects))
+                .forEach(target -> neighbourhood.offer(target, index, entry));
+    }
+
+    private Collection<GossipNeighbour> targets(
+            ScopeIndex index,
+            boolean urgent,
+            @Nullable GossipNeighbour from,
+            GossipEffects effects) {
+        var subscribers =
+                neighbourhood.all().stream()
+                        .filter(each -> each != from && neighbourhood.mayReceive(each, index))
+                        .filter(each -> urgent || !neighbourhood.isEcho(from, each, effects.now))
+                        .toList();
+        var chosen =
+                GossipTargetSelector.of(settings, urgent, replicated.all(), neighbourhood.site())
+                        .choose(subscribers, from, effects.random);
+        if (from == null || replicated.all()) {
+            // Subscribers that were not chosen may be idle, and would poll only much later.
+            neighbourhood.scheduleConfirmation(replicated.all() ? subscribers : chosen);
+        }
+        return chosen;
+    }
+
+    /**
+     * Returns whether a service record from a cloud node exceeds the forwarding rate limit.
+     * Forwarding thousands of services would deliver each several times over possibly metered
+     * links, so anti-entropy distributes the excess instead. Policy snapshots have a separate
+     * limit, so that changes to services do not delay them.
+     */
+    private boolean isBulk(SignedRecord record, GossipNeighbour from, GossipEffects effects) {
+        if (replicated.all()
+                || record.scope().isInView()
+                || !from.info().isConnectorOrAuthority()) {
+            return false;
+        }
+        return !(record.header().type().isPolicy() ? policies : services).tryTake(1, effects.now);
+    }
+}

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.trust;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload.Endpoint;
+import io.selvedge.model.Payload.FabricSettings;
+import java.util.Collection;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Matches the addresses that cannot be a node's underlay address: fabric, pod and service
+ * addresses, and non-routable addresses.
+ */
+record ReservedAddressMatcher(@Nullable FabricSettings settings) {
+    boolean covers(IpAddress address) {
+        return !address.isRoutable()
+                || (settings != null
+                        && (settings.fabricCidr().contains(address)
+                                || anyContains(settings.clusterCidrs(), address)
+                                || anyContains(settings.serviceCidrs(), address)));
+    }
+
+    Endpoint removeFrom(Endpoint endpoint) {
+        var underlay = endpoint.addresses().stream().filter(a -> !covers(a)).toList();
+        return new Endpoint(underlay, endpoint.port(), endpoint.capability());
+    }
+
+    private static boolean anyContains(Collection<Cidr> cidrs, IpAddress address) {
+        return cidrs.stream().anyMatch(cidr -> cidr.contains(address));
+    }
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.trust;
+
+import io.selvedge.model.LocalServicePods;
+import io.selvedge.model.Payload;
+import io.selvedge.model.PeerLatencies;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
+import java.util.Objects;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the pods and peer latencies that nodes report about themselves. Only a node's own records
+ * are trusted, and only for pod addresses within its grant. The values are read from the view on
+ * demand, because few are needed.
+ */
+final class SelfReportedStateReader {
+    private SelfReportedStateReader() {}
+
+    static LocalServicePods pods(View view, Subject node) {
+        var grant = view.grant(node);
+        var reported = reported(view, node, LocalServicePods.class);
+        if (grant == null || reported == null) {
+            return LocalServicePods.NONE;
+        }
+        var entries = new TreeSet<>(reported.entries());
+        return entries.removeIf(entry ->
+                grant.payload().podCidrs().stream().noneMatch(own -> own.contains(entry.address())))
+                ? new LocalServicePods(entries, reported.disconnected())
+                : reported;
+    }
+
+    static PeerLatencies latencies(View view, Subject node) {
+        return Objects.requireNonNullElse(
+                reported(view, node, PeerLatencies.class), PeerLatencies.NONE);
+    }
+
+    static <P extends Payload> @Nullable P reported(View view, Subject node, Class<P> kind) {
+        for (var record : view.stored(new Scope.OfNode(node))) {
+            if (kind.isInstance(record.payload())
+                    && record.header().subject().equals(node)
+                    && node.equals(view.writerOf(record.header().writer()))) {
+                return kind.cast(record.payload());
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cli;
+
+import io.selvedge.apply.LocalAuthorityPaths;
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.cli.support.OutputOption;
+import io.selvedge.enrollment.ClusterSetInventory;
+import io.selvedge.enrollment.ClusterSetInventoryEntry;
+import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
+import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.join.JoinRejectedException;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.time.Instant;
+import java.util.SortedMap;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** The options and the error handling that all subcommands of {@code selvedge cluster} share. */
+abstract class ClusterSetSubcommand implements Callable<Integer> {
+    /**
+     * The state of a cluster's membership in the cluster set of a host, after a command has changed
+     * it.
+     */
+    record Output(String cluster, String host, Stage state) {}
+
+    @Mixin ManifestSourceOptions source = new ManifestSourceOptions();
+    @Mixin OutputOption output = new OutputOption();
+    @Spec CommandSpec spec = CommandSpec.create();
+
+    abstract void run(LocalAuthorityPaths location, NodeEnrollment enrollment)
+            throws IOException, InterruptedException;
+
+    @Override
+    public final Integer call() throws IOException, InterruptedException {
+        var location = source.location();
+        try {
+            run(location, CloudNodeOptions.enrollment(location));
+            return ExitCode.DONE.code();
+        } catch (JoinRejectedException rejected) {
+            throw new CommandException(
+                    ExitCode.REFUSED, String.valueOf(rejected.getMessage()), rejected);
+        } catch (ConnectException unreachable) {
+            throw new CommandException(
+                    ExitCode.UNREACHABLE, String.valueOf(unreachable.getMessage()), unreachable);
+        }
+    }
+
+    static SortedMap<String, ClusterSetInventoryEntry> inventory(
+            LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
+        return ClusterSetInventory.read(
+                enrollment,
+                CloudNodeOptions.runningAuthority(location.node()).storedRecords(),
+                Instant.now());
+    }
+
+    /** Prints the new state of a membership. */
+    void print(String cluster, String host, Stage stage, String message, String... nextSteps) {
+        var out = spec.commandLine().getOut();
+        if (output.isStructured()) {
+            output.print(out, () -> "", () -> new Output(cluster, host, stage));
+        } else {
+            CommandResultPrinter.print(out, message, nextSteps);
+        }
+    }
+}

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.console;
+
+import io.selvedge.actors.audit.AuditStatusReader;
+import io.selvedge.actors.audit.FabricStatus;
+import io.selvedge.api.LiveFabricStatus;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * The sources of the console's data. All of them must be thread-safe.
+ *
+ * @param node the name of the node that serves the console
+ * @param api answers a request line of the authority API, such as {@code GET /v1/history?name=a};
+ *     may block on the database and on other nodes
+ * @param diagnostics answers a diagnostic request with JSON; may block while nodes are queried
+ * @param grantedNodes supplies the nodes from the local records, which are shown if the audit log
+ *     cannot be read
+ */
+public record ConsoleDataSources(
+        String cluster,
+        String node,
+        AuditStatusReader audit,
+        Supplier<LiveFabricStatus> live,
+        Function<String, String> api,
+        Function<DiagnosticsRequest, String> diagnostics,
+        Supplier<List<FabricStatus.Node>> grantedNodes,
+        InstantSource clock) {}

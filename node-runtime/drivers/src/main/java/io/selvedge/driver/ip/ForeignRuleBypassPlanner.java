@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.ip;
+
+import static io.selvedge.driver.ip.IpJsonParser.number;
+import static io.selvedge.driver.ip.IpJsonParser.text;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.plan.HostNetworkSettings;
+import io.selvedge.plan.IpResource;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Computes the {@code goto} routing rules that make packets for the fabric skip the rules of other
+ * programs and continue at Selvedge's first rule.
+ *
+ * <p>A fixed priority cannot guarantee that Selvedge's rules come first. Programs such as
+ * wg-quick(8) add rules without a priority, and the kernel inserts those before the existing rules.
+ * A goto rule is therefore placed just before the first foreign rule, and exists only while there
+ * is a foreign rule.
+ *
+ * @param rules the output of {@code ip -j -d rule show} for one address family
+ */
+record ForeignRuleBypassPlanner(List<Map<String, Object>> rules, boolean v6) {
+    private record Jump(Cidr to, long priority, long target) {
+        String ruleSpec() {
+            return "to %s goto %d priority %d".formatted(to, target, priority) + IpBatch.OWNER;
+        }
+    }
+
+    /**
+     * Returns one {@link IpResource.BypassRule} for each fabric prefix that has exactly the {@code
+     * goto} routing rules that it needs to bypass other programs' rules. A prefix with a missing or
+     * outdated goto rule is omitted, so that reconciliation repairs it. A prefix that is no longer
+     * planned but still has a goto rule is included, so that reconciliation deletes the rule.
+     */
+    Stream<IpResource> precedences() {
+        var protectedPrefixes = protectedPrefixes();
+        var prefixes = new TreeSet<>(protectedPrefixes);
+        current().forEach(jump -> prefixes.add(jump.to()));
+        var incorrect =
+                Stream.concat(missing(), obsolete()).map(Jump::to).collect(Collectors.toSet());
+        return prefixes.stream()
+                .filter(to -> !protectedPrefixes.contains(to) || !incorrect.contains(to))
+                .map(IpResource.BypassRule::new);
+    }
+
+    /**
+     * Returns the {@code ip -batch} lines that add missing goto rules and delete obsolete goto
+     * rules.
+     */
+    List<String> lines() {
+        return Stream.concat(
+                        missing().map(jump -> "rule add " + jump.ruleSpec()),
+                        obsolete().map(jump -> "rule del " + jump.ruleSpec()))
+                .toList();
+    }
+
+    /**
+     * Returns whether another program's routing rule can divert packets for the fabric. That is the
+     * case if it comes before Selvedge's rule for the tunnel routes and no {@code goto} rule skips
+     * it.
+     */
+    boolean isReached(Map<String, Object> rule) {
+        long priority = number(rule, "priority");
+        return priority < HostNetworkSettings.PATH_PRIORITY
+                && (priority >= HostNetworkSettings.FIRST_PRIORITY
+                        || current().stream().noneMatch(jump -> jump.priority() < priority));
+    }
+
+    private Stream<Jump> missing() {
+        return desired().stream().filter(Predicate.not(current()::contains));
+    }
+
+    private Stream<Jump> obsolete() {
+        return current().stream().filter(Predicate.not(desired()::contains));
+    }
+
+    /**
+     * Returns the goto rules that should exist. Returns none if they would skip the kernel's rule
+     * for local addresses, which some programs move to a later priority.
+     */
+    private List<Jump> desired() {
+        var protectedPrefixes = protectedPrefixes();
+        var foreignRules =
+                rules.stream()
+                        .filter(rule ->
+                                !IpJsonParser.isManagedRule(rule)
+                                        && number(rule, "priority") > 1
+                                        && number(rule, "priority")
+                                                < HostNetworkSettings.FIRST_PRIORITY
+                                        && mayMatch(rule, protectedPrefixes))
+                        .toList();
+        if (foreignRules.isEmpty()
+                || foreignRules.stream().anyMatch(rule -> text(rule, "table").equals("local"))) {
+            return List.of();
+        }
+        long before = number(foreignRules.getFirst(), "priority") - 1;
+        long target =
+                managedRules()
+                        .mapToLong(rule -> number(rule, "priority"))
+                        .filter(priority -> priority >= HostNetworkSettings.FIRST_PRIORITY)
+                        .min()
+                        .orElse(HostNetworkSettings.LAST_PRIORITY);
+        return protectedPrefixes.stream().map(to -> new Jump(to, before, target)).toList();
+    }
+
+    private boolean mayMatch(Map<String, Object> rule, Set<Cidr> prefixes) {
+        return !rule.containsKey("dst")
+                || rule.containsKey("not")
+                || prefixes.stream().anyMatch(to(rule)::overlaps);
+    }
+
+    private List<Jump> current() {
+        return managedRules()
+                .filter(rule -> rule.containsKey("goto"))
+                .map(rule -> new Jump(to(rule), number(rule, "priority"), number(rule, "goto")))
+                .toList();
+    }
+
+    private Set<Cidr> protectedPrefixes() {
+        return managedRules()
+                .filter(rule -> number(rule, "priority") == HostNetworkSettings.LAST_PRIORITY)
+                .map(this::to)
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    private Stream<Map<String, Object>> managedRules() {
+        return rules.stream().filter(IpJsonParser::isManagedRule);
+    }
+
+    private Cidr to(Map<String, Object> rule) {
+        return IpJsonParser.cidr(text(rule, "dst"), rule.get("dstlen"), v6);
+    }
+}

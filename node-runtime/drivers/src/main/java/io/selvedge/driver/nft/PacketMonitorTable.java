@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft;
+
+import io.selvedge.plan.HostNetworkSettings;
+
+/**
+ * The table that observes packets for {@link NftQuotaAlarm}, {@link NftBlockedPortRecorder} and
+ * {@link NftUnforwardedFlows}. It drops nothing. The observers share the base chains, and each
+ * installs the rules of its own chains. The chains of an unused observer are empty.
+ */
+final class PacketMonitorTable {
+    static final String TUNNELS = NftTable.anonymousSet(HostNetworkSettings.TUNNEL_DEVICES);
+
+    private PacketMonitorTable() {}
+
+    /** Returns the shared part, whose base chains run before and after the chains of firewalls. */
+    static NftTable.Builder builder() {
+        var table = NftTable.builder(NftTableName.MONITOR);
+        return table.baseChain(
+                        "forward",
+                        "filter hook forward priority -400",
+                        jump(table, "", "traffic_in"),
+                        jump(table, "", "stuck_forward"),
+                        jump(table, "meta l4proto { icmp, ipv6-icmp } ", "unrelayed_forward"),
+                        jump(table, "ct state new ", "unanswered"),
+                        jump(table, "ct state new ", "ports_forward"))
+                .baseChain(
+                        "postrouting",
+                        "filter hook postrouting priority 400",
+                        jump(table, "", "traffic_out"),
+                        jump(table, "meta l4proto { icmp, ipv6-icmp } ", "unrelayed_postrouting"),
+                        jump(table, "ct state new ", "ports_postrouting"));
+    }
+
+    private static String jump(NftTable.Builder table, String condition, String chain) {
+        table.declareChain(chain, "");
+        return condition + "jump " + chain;
+    }
+}

@@ -1,0 +1,452 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node;
+
+import akka.actor.typed.ActorRef;
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.driver.ip.PodPinger;
+import io.selvedge.driver.ip.StalledConnectionAborter;
+import io.selvedge.membership.AkkaClusterComponent;
+import io.selvedge.membership.AkkaClusterManager;
+import io.selvedge.membership.AkkaClusterSettings;
+import io.selvedge.membership.AkkaClusterTimings;
+import io.selvedge.membership.RemoteQueryService;
+import io.selvedge.membership.TlsStores;
+import io.selvedge.model.Backoff;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Problem;
+import io.selvedge.model.Role;
+import io.selvedge.model.Subject;
+import io.selvedge.node.cluster.AgentReachableNodes;
+import io.selvedge.node.cluster.AkkaClusterJoinDelay;
+import io.selvedge.node.cluster.QueryReplyTracker;
+import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.diagnostics.DiagnosticsService;
+import io.selvedge.node.renewal.CertificateRenewal;
+import io.selvedge.node.renewal.NodeCertificateManager;
+import io.selvedge.node.report.ReportSink;
+import io.selvedge.node.settings.NodeIdentity;
+import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.node.status.QueueStats;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.paths.PathHealth;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.View;
+import io.selvedge.report.ReportAck;
+import io.selvedge.wire.ReportMessage;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts the node's Akka cluster member once the node has its fabric address, and updates the seed
+ * nodes from the records.
+ *
+ * <p>On a cloud node the authority runs in the Akka cluster, so the start is delayed until the
+ * journal can be opened. A failure of the Akka cluster does not affect the node agent.
+ */
+final class AkkaClusterStarter implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(AkkaClusterStarter.class);
+    private static final Backoff BACKOFF =
+            Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(30));
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    /**
+     * The maximum time to wait for the actor system at shutdown, so that the entities' last events
+     * still reach the journal.
+     */
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
+
+    private final NodeSettings settings;
+    private final NodeIdentity identity;
+    private final StatusRegistry statusRegistry;
+    private final BooleanSupplier overloaded;
+    private final AkkaClusterJoinDelay joinGate;
+    private final QueryReplyTracker replies = new QueryReplyTracker();
+    private final DiagnosticsService diagnostics;
+    private final NodeCertificateManager certificate;
+    private volatile @Nullable AkkaClusterManager clusterManager;
+    private volatile @Nullable View latest;
+    private @Nullable Thread startThread;
+
+    /** The component to run in the Akka cluster, or null until the cluster may start. */
+    private @Nullable AkkaClusterComponent component;
+
+    private volatile @Nullable NodeAuthority authority;
+    private boolean closed;
+
+    /**
+     * Creates a starter that does nothing until the first {@link #update}.
+     *
+     * @param overloaded returns whether the host is overloaded, in which case tunnel setup has
+     *     priority over joining
+     */
+    AkkaClusterStarter(
+            NodeSettings settings,
+            NodeIdentity identity,
+            StatusRegistry statusRegistry,
+            BooleanSupplier overloaded,
+            PodPinger pods) {
+        this.settings = settings;
+        this.identity = identity;
+        this.statusRegistry = statusRegistry;
+        this.overloaded = overloaded;
+        this.joinGate = new AkkaClusterJoinDelay(overloaded, this::paths, TIMEOUT);
+        this.diagnostics =
+                new DiagnosticsService(
+                        statusRegistry,
+                        this::queryNode,
+                        pods::send,
+                        pods,
+                        this::absenceReason,
+                        this::problems);
+        this.certificate =
+                new NodeCertificateManager(
+                        settings.enrollment(),
+                        key -> currentView().trust().isUnconstrained(key),
+                        statusRegistry.problems());
+        certificate.checkExpiry();
+    }
+
+    /**
+     * Returns the current paths to this node's peers, and whether they are final and probed. More
+     * peers may still appear while the node's records differ from those of its gossip neighbors, or
+     * while it lacks the records of some Community members.
+     */
+    private StatusRegistry.PeerPaths paths() {
+        var paths = statusRegistry.paths();
+        return new StatusRegistry.PeerPaths(
+                paths.peers(),
+                paths.complete()
+                        && statusRegistry.replication().inSync()
+                        && statusRegistry.health() != PathHealth.UNKNOWN
+                        && knowsAllMembers(currentView()));
+    }
+
+    private boolean knowsAllMembers(View view) {
+        return view.communities().entrySet().stream()
+                .filter(each -> view.isMember(identity.subject(), each.getKey()))
+                .allMatch(each ->
+                        view.members(each.getKey()).equals(each.getValue().payload().members()));
+    }
+
+    /**
+     * Returns the current view, which is the trusted state derived from the node's records. Must
+     * not be called before the first {@link #update}.
+     */
+    private View currentView() {
+        return Objects.requireNonNull(latest);
+    }
+
+    private String handleRemoteQuery(IpAddress sender, String line) {
+        return line.startsWith(CertificateRenewal.PREFIX)
+                ? certificate.install(line)
+                : diagnostics.answerRemote(sender, line);
+    }
+
+    private CompletionStage<String> deliver(IpAddress node, String renewal) {
+        return node.equals(identity.grant().fabricAddress())
+                ? CompletableFuture.completedStage(certificate.install(renewal))
+                : queryNode(node, renewal, TIMEOUT);
+    }
+
+    /**
+     * Terminates stalled Akka connections to peers that have recovered from an outage, so that Akka
+     * reconnects immediately. Does not block.
+     */
+    void reconnect(Set<Subject> peers) {
+        var view = latest;
+        if (view == null || clusterManager == null) {
+            return;
+        }
+        var addresses =
+                peers.stream()
+                        .map(view::grant)
+                        .filter(Objects::nonNull)
+                        .map(grant -> grant.payload().fabricAddress())
+                        .collect(Collectors.toSet());
+        Thread.ofVirtual()
+                .name("reconnect")
+                .start(() -> {
+                    try {
+                        new StalledConnectionAborter(
+                                        new CommandRunner(List.of()), settings.clusterPort())
+                                .abort(addresses);
+                    } catch (IOException failed) {
+                        LOG.info(
+                                "failed to reset stalled connections to {}, so"
+                                        + " reconnecting may take up to two minutes: {}",
+                                addresses,
+                                failed.getMessage());
+                    }
+                });
+    }
+
+    /** Returns the Akka cluster manager, or null if the cluster has not started yet. */
+    @Nullable AkkaClusterManager clusterManager() {
+        return clusterManager;
+    }
+
+    /**
+     * Returns the sink for node reports, or null if this is not a cloud node. The sink rejects
+     * reports until the journal is open.
+     */
+    @Nullable ReportSink reports() {
+        return identity.grant().roles().contains(Role.CLOUD) ? this::submitReport : null;
+    }
+
+    private CompletionStage<ReportAck> submitReport(Subject node, ReportMessage.FromNode message) {
+        var open = authority;
+        if (open == null) {
+            return CompletableFuture.failedFuture(
+                    new IllegalStateException("the authority's journal is not open yet"));
+        }
+        return hasGossipBacklog() && overloaded.getAsBoolean()
+                ? CompletableFuture.failedFuture(
+                        new IllegalStateException(
+                                "the host is overloaded, and the gossip backlog has"
+                                        + " priority over reports"))
+                : open.reports().submit(node, message);
+    }
+
+    private boolean hasGossipBacklog() {
+        var gossip = statusRegistry.backlogs().get("gossip");
+        return gossip != null && gossip.isLong();
+    }
+
+    /**
+     * Applies a new view (the trusted state derived from the node's records) by updating the Akka
+     * seed nodes. The first call starts the Akka cluster member in the background. Never waits for
+     * the authority's journal.
+     */
+    synchronized void update(View view, ActorRef<NodeGuardian.Message> guardian) {
+        latest = view;
+        var running = clusterManager;
+        if (running != null) {
+            updateSeeds(running, view);
+        } else if (component != null) {
+            start(component); // Retry, because the TLS key could not be read earlier.
+        } else if (startThread == null) {
+            boolean cloud = identity.grant().roles().contains(Role.CLOUD);
+            startThread =
+                    Thread.ofVirtual()
+                            .name("cluster-start")
+                            .start(cloud ? () -> open(guardian) : this::join);
+        }
+    }
+
+    private static void updateSeeds(AkkaClusterManager running, View view) {
+        running.update(
+                view.cloudGrants().values().stream()
+                        .map(grant -> grant.payload())
+                        .filter(NodeGrant::hasAuthority)
+                        .map(NodeGrant::fabricAddress)
+                        .toList());
+    }
+
+    private void join() {
+        joinGate.await();
+        synchronized (this) {
+            if (!closed) {
+                component = new RemoteQueryService(this::handleRemoteQuery);
+                start(component);
+            }
+        }
+    }
+
+    /** Opens the authority, retrying with backoff until its journal is available. */
+    private void open(ActorRef<NodeGuardian.Message> guardian) {
+        var provider = NodeAuthority.Provider.find().orElse(null);
+        if (provider == null) {
+            LOG.error(
+                    "this cloud node was started with an edge node's class path,"
+                            + " which lacks the authority: run 'selvedge node install' again"
+                            + " and restart the node");
+            return;
+        }
+        var backoff = BACKOFF;
+        var lastError = "";
+        while (!Thread.currentThread().isInterrupted()) {
+            try {
+                startWithAuthority(provider.open(settings, host(guardian)));
+                return;
+            } catch (IOException | RuntimeException failed) {
+                var message = String.valueOf(failed.getMessage());
+                if (!message.equals(lastError)) {
+                    LOG.error(
+                            "cannot start the authority and the Akka cluster on this node yet: {}",
+                            message);
+                    lastError = message;
+                }
+                LockSupport.parkNanos(backoff.pause().toNanos());
+                backoff = backoff.doubled();
+            }
+        }
+    }
+
+    private NodeAuthority.NodeServices host(ActorRef<NodeGuardian.Message> guardian) {
+        return new NodeAuthority.NodeServices(
+                identity,
+                this::currentView,
+                statusRegistry::serviceInputs,
+                statusRegistry.problems(),
+                this::deliver,
+                this::lastSeen,
+                diagnostics::answer,
+                writer -> {
+                    var answer = new CompletableFuture<List<SignedRecord>>();
+                    guardian.tell(new NodeGuardian.GetRecords(writer, answer));
+                    return answer;
+                },
+                records ->
+                        guardian.tell(
+                                new NodeGuardian.InputReceived(
+                                        new NodeInput.RecordsPublished(records))));
+    }
+
+    private Map<String, Instant> lastSeen() {
+        var now = Instant.now();
+        var lastSeen = statusRegistry.tunnels().lastProbeSuccess(now, MonotonicClock.nowMillis());
+        var view = latest;
+        if (view != null && !identity.grant().isConnector()) {
+            for (var grant : view.grants().values()) {
+                var replied = replies.lastSeen(grant.payload().fabricAddress(), now);
+                if (replied != null) {
+                    lastSeen.putIfAbsent(grant.payload().name(), replied);
+                }
+            }
+        }
+        lastSeen.put(identity.grant().name(), now);
+        return lastSeen;
+    }
+
+    private synchronized void startWithAuthority(NodeAuthority opened) {
+        if (closed) {
+            opened.close();
+        } else {
+            authority = opened;
+            statusRegistry.setIntentSource(opened::intentSource);
+            statusRegistry.setIntent(opened::intent);
+            component = opened.component().and(new RemoteQueryService(this::handleRemoteQuery));
+            start(component);
+        }
+    }
+
+    private void start(AkkaClusterComponent component) {
+        try {
+            var stores = TlsStores.in(settings.enrollment());
+            var started =
+                    AkkaClusterManager.start(
+                            AkkaClusterSettings.of(
+                                    identity.grant(), settings.clusterPort(), stores),
+                            AkkaClusterTimings.defaults(),
+                            new AgentReachableNodes(statusRegistry, replies),
+                            component);
+            clusterManager = started;
+            statusRegistry.registerQueue(
+                    "cluster-mailboxes",
+                    () ->
+                            new QueueStats(
+                                    started.mailboxes().queued(), started.mailboxes().dropped()));
+            if (latest != null) {
+                updateSeeds(started, latest);
+            }
+        } catch (IOException unreadable) {
+            LOG.atError()
+                    .setCause(unreadable)
+                    .log(
+                            "failed to start the Akka cluster because the TLS stores cannot be"
+                                    + " read: enroll the node again");
+        }
+    }
+
+    private CompletionStage<String> queryNode(IpAddress node, String query, Duration timeout) {
+        var running = clusterManager;
+        return running == null
+                ? CompletableFuture.failedStage(
+                        new IllegalStateException(
+                                "the local node has not started its Akka cluster member yet; try"
+                                        + " again shortly"))
+                : running.query(node, query, timeout)
+                        .whenComplete((_, failure) -> recordReply(node, failure == null));
+    }
+
+    private void recordReply(IpAddress node, boolean replied) {
+        if (identity.grant().hasAuthority() && !identity.grant().isConnector()) {
+            replies.record(node, replied, Instant.now());
+        }
+    }
+
+    private Optional<String> absenceReason(String name) {
+        var open = authority;
+        return open == null ? Optional.empty() : open.absenceReason(name);
+    }
+
+    private List<Problem> problems() {
+        var open = authority;
+        return open == null ? List.of() : open.problems();
+    }
+
+    /** Returns the service that answers diagnostic queries involving several nodes. */
+    DiagnosticsService diagnostics() {
+        return diagnostics;
+    }
+
+    /** Passes a request line to the authority's API and returns the JSON response. */
+    String queryAuthority(String line) {
+        var open = authority;
+        return open == null
+                ? "{\"error\":\"this node does not run the authority, or its journal"
+                        + " is not open yet: if the node has just started, try again shortly;"
+                        + " otherwise check its log\"}"
+                : open.answer(line);
+    }
+
+    /**
+     * Terminates the Akka cluster's actor system, which then restarts. Returns false if the cluster
+     * has not started yet.
+     */
+    boolean restart() {
+        var running = clusterManager;
+        if (running != null) {
+            running.kill();
+        }
+        return running != null;
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        var running = clusterManager;
+        if (running != null) {
+            running.close();
+        }
+        if (startThread != null) {
+            startThread.interrupt();
+        }
+        var open = authority;
+        if (open != null) {
+            long until = System.nanoTime() + SHUTDOWN_TIMEOUT.toNanos();
+            while (running != null && !running.uptime().isZero() && System.nanoTime() - until < 0) {
+                LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
+            }
+            open.close();
+        }
+    }
+}

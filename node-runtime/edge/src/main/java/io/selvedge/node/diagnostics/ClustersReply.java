@@ -1,8 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-// Copyright the Selvedge authors
-package io.selvedge.node.diagnostics;
-
-import java.util.List;
-
-/** The remote clusters, as one node sees them. */
-public record ClustersReply(List<RemoteClusterReport> clusters) {}

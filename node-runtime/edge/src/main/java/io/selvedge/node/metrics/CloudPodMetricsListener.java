@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.metrics;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
+import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.replication.trust.View;
+import io.selvedge.socket.LineServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves the metrics port on the node's pod gateway address, until its thread is interrupted. That
+ * address is never public, and pods in the cloud reach it even on an edge behind NAT. Other clients
+ * get no response, because the metrics of a connector name every node of the fabric.
+ */
+final class CloudPodMetricsListener implements Runnable {
+    private static final String WARNING_KEY = "metrics";
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
+
+    private final StatusRegistry statusRegistry;
+    private final int port;
+    private final LineServer.Handler handler;
+    private @Nullable LineServer server;
+    private @Nullable IpAddress bound;
+
+    CloudPodMetricsListener(StatusRegistry statusRegistry, int port, LineServer.Handler handler) {
+        this.statusRegistry = statusRegistry;
+        this.port = port;
+        this.handler = handler;
+    }
+
+    @Override
+    public void run() {
+        try {
+            while (true) {
+                Thread.sleep(CHECK_INTERVAL);
+                var grant = statusRegistry.replication().grant();
+                listenOn(grant == null ? null : grant.podGateway());
+            }
+        } catch (InterruptedException stopped) {
+            listenOn(null);
+        }
+    }
+
+    private void listenOn(@Nullable IpAddress address) {
+        if (Objects.equals(address, bound)) {
+            return;
+        }
+        if (server != null) {
+            server.close();
+        }
+        server = null;
+        bound = null;
+        try {
+            if (address != null) {
+                var local = InetAddress.ofLiteral(address.toString());
+                server = LineServer.open(local, port, this::accepts, handler);
+                bound = address;
+            }
+            statusRegistry.problems().clear(WARNING_KEY);
+        } catch (IOException failed) {
+            statusRegistry
+                    .problems()
+                    .set(
+                            WARNING_KEY,
+                            Problem.warning(
+                                    "cloud pods cannot read the metrics: " + failed.getMessage()));
+        }
+    }
+
+    private boolean accepts(InetAddress client) {
+        var state = statusRegistry.viewAndPlan();
+        return state != null && isCloudPod(state.view(), IpAddress.of(client.getAddress()));
+    }
+
+    private static boolean isCloudPod(View view, IpAddress client) {
+        var settings = view.settings();
+        if (settings == null) {
+            return false;
+        }
+        var connectorPods =
+                settings.payload().connectors().keySet().stream()
+                        .flatMap(node -> Stream.ofNullable(view.grant(node)))
+                        .flatMap(grant -> grant.payload().podCidrs().stream());
+        return Stream.concat(settings.payload().cloud().pods().stream(), connectorPods)
+                .anyMatch(cidr -> cidr.contains(client));
+    }
+}
