@@ -4,22 +4,28 @@ package io.selvedge.driver.nft;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The structure of an nftables table in the kernel, without the elements of its sets.
  *
  * @param dormant whether the table's base chains are disabled
  * @param objects the kind of each named object: {@code set}, {@code counter} or {@code quota}
+ * @param edited the chains whose hook or rules have changed although their comments have not
  */
 public record InstalledNftTable(
-        boolean dormant, Map<String, String> objects, Map<String, InstalledChain> chains) {
+        boolean dormant,
+        Map<String, String> objects,
+        Map<String, InstalledChain> chains,
+        Set<String> edited) {
     /**
      * A chain in the kernel.
      *
      * @param drops whether the policy of a base chain drops packets
      * @param comments the comment of each rule
+     * @param hash a hash of the hook and the compiled rules
      */
-    public record InstalledChain(boolean base, boolean drops, List<String> comments) {}
+    public record InstalledChain(boolean base, boolean drops, List<String> comments, int hash) {}
 
     /** Returns whether the table has the desired objects, chains and rules. */
     public boolean matches(NftTable desired) {
@@ -30,7 +36,8 @@ public record InstalledNftTable(
                     || found.drops()
                     || found.base() == chain.hook().isEmpty()
                     || (chain.rules() != null
-                            && !found.comments().equals(desired.comments(chain)))) {
+                            && (edited.contains(entry.getKey())
+                                    || !found.comments().equals(desired.comments(chain))))) {
                 return false;
             }
         }

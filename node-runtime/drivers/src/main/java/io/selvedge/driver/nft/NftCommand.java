@@ -30,7 +30,13 @@ public record NftCommand(CommandRunner commands) {
         var command = List.of(PROGRAM, "-f", "-");
         var output = commands.attempt(Map.of(), script, command);
         if (output.exit() != 0) {
-            throw new RejectedScriptException(commands.failed(command, output));
+            var failure = commands.failed(command, output);
+            // After a signal or a lack of memory, the same script may succeed.
+            boolean rejected =
+                    output.exit() == 1
+                            && !output.stderr()
+                                    .matches("(?s).*(No buffer space|allocate memory).*");
+            throw rejected ? new RejectedScriptException(failure) : failure;
         }
     }
 

@@ -116,6 +116,10 @@ public final class NftHookCounters implements AutoCloseable {
     public Map<PacketSelector, Counts> read() throws IOException {
         var packets = new HashMap<String, Long>();
         nftables.counters(table).forEach((name, counter) -> packets.put(name, counter.packets()));
+        if (packets.isEmpty() && !selectors.isEmpty()) {
+            throw new IOException(
+                    "another program has deleted the nftables table " + table.fullName());
+        }
         var counts = new LinkedHashMap<PacketSelector, Counts>();
         for (int i = 0; i < selectors.size(); i++) {
             counts.put(

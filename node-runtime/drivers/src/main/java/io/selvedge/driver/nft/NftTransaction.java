@@ -58,6 +58,11 @@ public final class NftTransaction {
         request.begin(4).number(1, FORWARD_HOOK).number(2, priority).end().text(7, "filter");
     }
 
+    /** Makes a base chain accept the packets that no rule decides. */
+    public void resetPolicy(NftTableName table, String chain) {
+        message(table, NEW_CHAIN, 0).text(3, chain).number(5, ACCEPT);
+    }
+
     public void flushChain(NftTableName table, String chain) {
         message(table, DELETE_RULE, 0).text(2, chain);
     }

@@ -12,10 +12,14 @@ import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +42,13 @@ public final class Nftables implements AutoCloseable {
 
     /** The number of attempts to read objects while other programs change nftables. */
     private static final int MAX_READ_ATTEMPTS = 10;
+
+    /**
+     * The chains as this process first read them after it had written their table, by network
+     * namespace and table. Comments alone do not reveal a rule that another program has edited.
+     */
+    private static final Map<List<Object>, Map<String, InstalledChain>> FIRST_READ =
+            new ConcurrentHashMap<>();
 
     private final NftCommand nft;
     private final Netlink netlink;
@@ -75,17 +86,27 @@ public final class Nftables implements AutoCloseable {
 
     /** Reads the structure of a table, or returns null if the table does not exist. */
     public @Nullable InstalledNftTable read(NftTableName table) throws IOException {
+        synchronized (table) {
+            return readLocked(table);
+        }
+    }
+
+    private @Nullable InstalledNftTable readLocked(NftTableName table) throws IOException {
         var flags = dump(table, GET_TABLE, each -> each.get(2).number());
         if (flags.isEmpty()) {
             return null;
         }
-        var comments = new HashMap<String, List<String>>();
+        var rules = new HashMap<String, List<InstalledRule>>();
         for (var rule :
                 dump(
                         table,
                         GET_RULE,
-                        each -> Map.entry(each.get(2).text(), comment(each.get(7).bytes())))) {
-            comments.computeIfAbsent(rule.getKey(), _ -> new ArrayList<>()).add(rule.getValue());
+                        each ->
+                                Map.entry(
+                                        each.get(2).text(),
+                                        new InstalledRule(
+                                                comment(each.get(7).bytes()), hash(each))))) {
+            rules.computeIfAbsent(rule.getKey(), _ -> new ArrayList<>()).add(rule.getValue());
         }
         var chains = new HashMap<String, InstalledChain>();
         dump(
@@ -95,12 +116,28 @@ public final class Nftables implements AutoCloseable {
                             var name = each.get(3).text();
                             boolean base = each.get(4).bytes().length > 0;
                             boolean drops = base && each.get(5).number() != NftTransaction.ACCEPT;
+                            var own = rules.getOrDefault(name, List.of());
                             return Map.entry(
                                     name,
                                     new InstalledChain(
-                                            base, drops, comments.getOrDefault(name, List.of())));
+                                            base,
+                                            drops,
+                                            own.stream().map(InstalledRule::comment).toList(),
+                                            Objects.hash(
+                                                    own, Arrays.hashCode(each.get(4).bytes()))));
                         })
                 .forEach(chain -> chains.put(chain.getKey(), chain.getValue()));
+        var first = FIRST_READ.computeIfAbsent(key(table), _ -> new HashMap<>());
+        first.keySet().retainAll(chains.keySet());
+        var edited = new HashSet<String>();
+        chains.forEach((name, chain) -> {
+            var known = first.get(name);
+            if (known == null || !known.comments().equals(chain.comments())) {
+                first.put(name, chain);
+            } else if (known.hash() != chain.hash()) {
+                edited.add(name);
+            }
+        });
         var objects = new HashMap<String, String>();
         // The lowest flag marks an anonymous set, which is part of a rule.
         dump(table, GET_SET, each -> (each.get(3).number() & 1) == 0 ? each.get(2).text() : "")
@@ -114,7 +151,7 @@ public final class Nftables implements AutoCloseable {
                                         each.get(2).text(),
                                         each.get(3).number() == QUOTA ? "quota" : "counter"))
                 .forEach(object -> objects.put(object.getKey(), object.getValue()));
-        return new InstalledNftTable((flags.getFirst() & 1) != 0, objects, chains);
+        return new InstalledNftTable((flags.getFirst() & 1) != 0, objects, chains, edited);
     }
 
     /** Returns whether the kernel has the objects, chains and rules of a table. */
@@ -139,7 +176,9 @@ public final class Nftables implements AutoCloseable {
         synchronized (table.name()) {
             var installed = read(table.name());
             try {
-                load((installed == null ? "" : installed.cleanupScript(table)) + table.script());
+                load(
+                        table.name(),
+                        (installed == null ? "" : installed.cleanupScript(table)) + table.script());
                 return true;
             } catch (NftCommand.RejectedScriptException incompatibleObject) {
                 if (installed == null) {
@@ -153,7 +192,7 @@ public final class Nftables implements AutoCloseable {
 
     /** Deletes a table and creates it again, in one transaction. */
     public void replace(NftTable table) throws IOException {
-        load(table.replacementScript());
+        load(table.name(), table.replacementScript());
     }
 
     /** Deletes a table, and returns whether it existed. */
@@ -223,9 +262,30 @@ public final class Nftables implements AutoCloseable {
         netlink.close();
     }
 
-    private void load(String script) throws IOException {
-        nft.load(script);
-        generation++;
+    private void load(NftTableName table, String script) throws IOException {
+        synchronized (table) {
+            nft.load(script);
+            generation++;
+            FIRST_READ.remove(key(table));
+            readLocked(table);
+        }
+    }
+
+    private List<Object> key(NftTableName table) {
+        return List.of(nft.commands().prefix(), table);
+    }
+
+    private record InstalledRule(String comment, int hash) {}
+
+    /** Hashes the handle and the expressions of a rule, without the values that packets change. */
+    private static int hash(NetlinkMessage rule) {
+        int hash = Arrays.hashCode(rule.get(3).bytes());
+        for (var expression : rule.get(4).attributes()) {
+            if (!List.of("counter", "quota").contains(expression.get(1).text())) {
+                hash = 31 * hash + Arrays.hashCode(expression.bytes());
+            }
+        }
+        return hash;
     }
 
     private <T> List<T> dumpElements(

@@ -82,6 +82,20 @@ class NftDriverNetnsIT extends NftContract {
     }
 
     @Test
+    void revertsEditedRulesThatKeepTheirComments() throws IOException {
+        reconcile(firstPlan());
+        var saved = node.exec("nft list ruleset");
+        node.exec(
+                "nft -f -", "flush ruleset\n" + saved.replace(" drop comment", " accept comment"));
+
+        assertThat(diffTo(firstPlan()).isEmpty()).isFalse();
+        reconcile(firstPlan());
+
+        assertApplied(firstPlan());
+        assertThat(node.exec("nft list ruleset")).contains(" drop comment");
+    }
+
+    @Test
     void keepsCountersAndElementsWhenRewritingRules() throws IOException {
         reconcile(firstPlan());
         nft("add chain inet selvedge count { type filter hook output priority 0; }");

@@ -328,7 +328,13 @@ public final class NftPolicyTable implements PolicyTable {
             var name = entry.getKey();
             var chain = entry.getValue();
             var declared = fixed.chains().get(name);
-            if (name.equals(PolicyFixedRules.INGRESS_CHAIN) && (!chain.base() || chain.drops())) {
+            boolean ingress = name.equals(PolicyFixedRules.INGRESS_CHAIN);
+            if (ingress && chain.drops()) {
+                var transaction = new NftTransaction();
+                transaction.resetPolicy(family, name);
+                repairs += nftables.commit(transaction);
+            }
+            if (ingress && !chain.base()) {
                 var transaction = new NftTransaction();
                 transaction.flushChain(family, name);
                 transaction.deleteChain(family, name);
