@@ -12,10 +12,13 @@ import io.selvedge.intent.kubernetes.AcceptedResourceVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.SampleManifests;
+import io.selvedge.json.Json;
 import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.kube.status.FastForwardClock;
 import io.selvedge.kube.status.KubeStatusWriter;
 import io.selvedge.model.Problem;
+import io.selvedge.node.diagnostics.ApiResponse;
+import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.testkit.SharesFixture;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -97,8 +100,8 @@ class KubernetesStatusIT {
             "reason":"none","healthWithPeers":"healthy"}
             """;
 
-    private static final String POLL_RESPONSE =
-            "{\"status\":200,\"body\":{\"nodes\":[%s,%s,%s],\"communities\":{\"line-1\":[\"node1\",\"node2\"]}}}"
+    private static final String POLL_REPLY =
+            "{\"nodes\":[%s,%s,%s],\"communities\":{\"line-1\":[\"node1\",\"node2\"]}}"
                     .formatted(NODE.formatted(0), NODE.formatted(1), NODE.formatted(2));
 
     private final FastForwardClock clock = new FastForwardClock();
@@ -159,7 +162,8 @@ class KubernetesStatusIT {
                         new KubeStatusWriter.NodeHealthSource(
                                 _ -> {
                                     polls.incrementAndGet();
-                                    return POLL_RESPONSE;
+                                    return ApiResponse.ok(
+                                            Json.read(POLL_REPLY, FabricHealth.class));
                                 },
                                 Map::of),
                         clock);

@@ -19,6 +19,7 @@ import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.node.NodeAuthority;
+import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.ActiveProblems;
@@ -84,7 +85,7 @@ final class StandaloneAuthority implements AutoCloseable {
                                                 CompletableFuture.failedStage(
                                                         new TimeoutException()),
                                         Map::of,
-                                        _ -> "{\"status\":503}",
+                                        _ -> ApiResponse.problem(503, "no node is running"),
                                         writer ->
                                                 CompletableFuture.completedStage(
                                                         storedRecords.values().stream()

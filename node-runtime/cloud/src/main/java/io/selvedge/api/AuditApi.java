@@ -16,7 +16,6 @@ import io.selvedge.model.DidYouMean;
 import io.selvedge.model.EnumNames;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
-import io.selvedge.node.diagnostics.DiagnosticsRequest.Clusters;
 import io.selvedge.node.diagnostics.RemoteClusterReport;
 import io.selvedge.node.diagnostics.RemoteClustersReply;
 import io.selvedge.node.diagnostics.RequestUri;
@@ -51,21 +50,21 @@ public final class AuditApi {
     private final AuditTrail trail;
     private final InstantSource clock;
     private final Supplier<LiveFabricStatus> liveStatus;
-    private final Function<DiagnosticsRequest, String> diagnostics;
+    private final Function<DiagnosticsRequest, ApiResponse> diagnostics;
 
     /**
      * Creates the request handler.
      *
      * @param liveStatus supplies the part of the fabric's status that is not in the journal; must
      *     be thread-safe
-     * @param diagnostics answers a diagnostic request with JSON; must be thread-safe, and may block
-     *     while nodes are queried
+     * @param diagnostics answers a diagnostic request; must be thread-safe, and may block while
+     *     nodes are queried
      */
     public AuditApi(
             AuditTrail trail,
             InstantSource clock,
             Supplier<LiveFabricStatus> liveStatus,
-            Function<DiagnosticsRequest, String> diagnostics) {
+            Function<DiagnosticsRequest, ApiResponse> diagnostics) {
         this.trail = trail;
         this.clock = clock;
         this.liveStatus = liveStatus;
@@ -101,7 +100,7 @@ public final class AuditApi {
     }
 
     /** Handles a GET request for the given path and query string. */
-    ApiResponse get(String target) {
+    public ApiResponse get(String target) {
         try {
             var request = RequestUri.parse(target);
             return switch (request.path()) {
@@ -124,7 +123,8 @@ public final class AuditApi {
                         "/v1/service",
                         "/v1/resolve",
                         "/v1/ping" ->
-                        runDiagnostic(Objects.requireNonNull(DiagnosticsRequest.parse(request)));
+                        diagnostics.apply(
+                                Objects.requireNonNull(DiagnosticsRequest.parse(request)));
                 case "/v1/openapi.json" -> {
                     request.allowOnly();
                     yield ApiResponse.ok(Json.parse(description()));
@@ -145,14 +145,7 @@ public final class AuditApi {
 
     /** Returns the current state of the remote clusters, or none for a request about the past. */
     private List<RemoteClusterReport> clusters(RequestUri request) {
-        return request.text("at") == null
-                ? Json.fromTree(runDiagnostic(new Clusters()).body(), RemoteClustersReply.class)
-                        .clusters()
-                : List.of();
-    }
-
-    private ApiResponse runDiagnostic(DiagnosticsRequest request) {
-        return Json.read(diagnostics.apply(request), ApiResponse.class);
+        return request.text("at") == null ? RemoteClustersReply.query(diagnostics) : List.of();
     }
 
     private ApiResponse statusAt(RequestUri request, Function<FabricStatus, Record> view) {

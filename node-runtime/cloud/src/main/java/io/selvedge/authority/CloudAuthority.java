@@ -35,6 +35,7 @@ import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.node.NodeAuthority;
+import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.status.IntentSourceState;
@@ -129,7 +130,7 @@ public final class CloudAuthority implements NodeAuthority {
             TlsStores stores,
             Predicate<X509Certificate> isAuthorized,
             Supplier<Map<String, Instant>> lastSeen,
-            Function<DiagnosticsRequest, String> diagnostics) {}
+            Function<DiagnosticsRequest, ApiResponse> diagnostics) {}
 
     /**
      * Opens the journal and starts the authority. Waits up to about ten seconds for the database.
@@ -219,7 +220,7 @@ public final class CloudAuthority implements NodeAuthority {
                                     parameters.node(),
                                     new JdbcAuditStatusReader(journal.reads()),
                                     live,
-                                    audit::line,
+                                    audit::get,
                                     api.diagnostics(),
                                     () -> grantedNodes(records.view().get()),
                                     InstantSource.system()),

@@ -122,7 +122,9 @@ record CloudNodeOperatorAdapter(
 
     @Override
     public Map<String, NodeCheckResult> pollNodes() {
-        return FabricHealth.parse(host.diagnostics().apply(new DiagnosticsRequest.Checks(null)))
+        return host.diagnostics()
+                .apply(new DiagnosticsRequest.Checks(null))
+                .replyIfOk(FabricHealth.class)
                 .map(FabricHealth::nodesByName)
                 .orElseGet(TreeMap::new);
     }

@@ -2,19 +2,30 @@
 // Copyright the Selvedge authors
 package io.selvedge.console;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.actors.audit.AuditExpiredException;
 import io.selvedge.actors.audit.AuditUnavailableException;
+import io.selvedge.api.HistoryReply;
+import io.selvedge.console.ConsoleReplies.AdjacentChanges;
+import io.selvedge.console.ConsoleReplies.ChangeTimeline;
+import io.selvedge.console.ConsoleReplies.FabricOverview;
+import io.selvedge.console.ConsoleReplies.HistoryPage;
+import io.selvedge.console.ConsoleReplies.NodeDetails;
+import io.selvedge.console.ConsoleReplies.NodesAndTunnels;
+import io.selvedge.console.ConsoleReplies.PagePosition;
+import io.selvedge.console.ConsoleReplies.TunnelDetails;
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
 import io.selvedge.console.ConsoleSnapshot.NodeState;
 import io.selvedge.console.ConsoleSnapshot.TunnelRow;
 import io.selvedge.console.ConsoleSnapshot.TunnelState;
+import io.selvedge.json.Json;
 import io.selvedge.model.EnumNames;
+import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.QueryException;
 import io.selvedge.node.diagnostics.RequestUri;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -47,9 +58,9 @@ final class ConsoleApi implements AutoCloseable {
     /** States at past times. They expire quickly, because late reports change the past. */
     private final SharedQueryCache<ConsoleState> past;
 
-    private final SharedQueryCache<ObjectNode> histories;
-    private final SharedQueryCache<ObjectNode> scans;
-    private final SharedQueryCache<ObjectNode> nodeQueries;
+    private final SharedQueryCache<HistoryPage> histories;
+    private final SharedQueryCache<Record> scans;
+    private final SharedQueryCache<Map<String, @Nullable Object>> nodeQueries;
 
     ConsoleApi(ConsoleDataSources sources) {
         var clock = sources.clock();
@@ -77,7 +88,7 @@ final class ConsoleApi implements AutoCloseable {
      * @throws QueryException if the request cannot be answered
      * @throws IllegalArgumentException if a parameter is invalid
      */
-    ObjectNode get(RequestUri request) {
+    Map<String, @Nullable Object> get(RequestUri request) {
         try {
             var body =
                     switch (request.path()) {
@@ -86,19 +97,21 @@ final class ConsoleApi implements AutoCloseable {
                         case "tunnels" -> tunnels(request);
                         case "node" -> node(request);
                         case "tunnel" -> tunnel(request);
-                        case "history" -> history(request);
+                        case "history" -> Json.fields(history(request));
                         case "services" -> services(request);
                         case "why-not" -> whyNot(request);
                         case "service" -> queryNodes("service", request, "name", "from");
                         case "resolve" -> queryNodes("resolve", request, "name", "type", "from");
-                        case "timeline" -> timeline(request);
-                        case "step" -> step(request);
+                        case "timeline" -> Json.fields(timeline(request));
+                        case "step" -> Json.fields(step(request));
                         default ->
                                 throw new QueryException(
                                         404, "the console has no view named " + request.path());
                     };
             // The body may be shared with other viewers, so it must not be modified.
-            return ConsoleJson.object().putPOJO("now", sources.clock().instant()).setAll(body);
+            var response = new LinkedHashMap<String, @Nullable Object>(body);
+            response.put("now", sources.clock().instant());
+            return response;
         } catch (AuditExpiredException expired) {
             throw new QueryException(404, String.valueOf(expired.getMessage()));
         } catch (AuditUnavailableException failed) {
@@ -136,43 +149,45 @@ final class ConsoleApi implements AutoCloseable {
                             0,
                             snapshot,
                             new ConsoleProblemFinder(snapshot, at).problems(),
-                            ConsoleJson.object().arrayNode(),
+                            List.of(),
                             null);
                 });
     }
 
-    private static ObjectNode dated(ConsoleState state) {
-        return ConsoleJson.object().putPOJO("at", state.at()).putPOJO("asOf", state.asOf());
+    /** Returns the fields of a reply, with the times of the state that it describes. */
+    private static Map<String, @Nullable Object> dated(ConsoleState state, Record reply) {
+        var fields = Json.fields(reply);
+        fields.put("at", state.at());
+        fields.put("asOf", state.asOf());
+        return fields;
     }
 
-    private ObjectNode overview(ConsoleState state) {
+    private Map<String, @Nullable Object> overview(ConsoleState state) {
         var snapshot = state.snapshot();
         var nodes = snapshot.nodes();
         var tunnels = snapshot.tunnels();
-        return dated(state)
-                .put("version", state.version())
-                .put("cluster", sources.cluster())
-                .put("servedBy", sources.node())
-                .putPOJO("nodes", ConsoleSnapshot.count(nodes, NodeRow::state, NodeState.class))
-                .putPOJO(
-                        "tunnels",
-                        ConsoleSnapshot.count(tunnels, TunnelRow::state, TunnelState.class))
-                .putPOJO("checkedAt", state.checkedAt())
-                .putPOJO("problems", first(MAX_PROBLEMS, state.problems()))
-                .put("problemCount", state.problems().size())
-                .putPOJO("partitions", snapshot.partitions())
-                .putPOJO("sites", snapshot.sites())
-                .putPOJO("links", first(MAX_LINKS, snapshot.links()))
-                .put("linkCount", snapshot.links().size())
-                .putPOJO("clusters", state.clusters())
-                .putPOJO(
-                        "map",
+        return dated(
+                state,
+                new FabricOverview(
+                        state.version(),
+                        sources.cluster(),
+                        sources.node(),
+                        ConsoleSnapshot.count(nodes, NodeRow::state, NodeState.class),
+                        ConsoleSnapshot.count(tunnels, TunnelRow::state, TunnelState.class),
+                        state.checkedAt(),
+                        first(MAX_PROBLEMS, state.problems()),
+                        state.problems().size(),
+                        snapshot.partitions(),
+                        snapshot.sites(),
+                        first(MAX_LINKS, snapshot.links()),
+                        snapshot.links().size(),
+                        state.clusters(),
                         nodes.size() <= MAX_MAP_NODES && tunnels.size() <= MAX_MAP_TUNNELS
-                                ? Map.of("nodes", nodes, "tunnels", tunnels)
-                                : null);
+                                ? new NodesAndTunnels(nodes, tunnels)
+                                : null));
     }
 
-    private ObjectNode nodes(RequestUri request) {
+    private Map<String, @Nullable Object> nodes(RequestUri request) {
         var state = state(request, "q", "site", "state", "sort", "offset", "limit");
         var site = filter(request, "site");
         var wanted = choice(request, "state", NodeState.values());
@@ -198,7 +213,7 @@ final class ConsoleApi implements AutoCloseable {
         STATE
     }
 
-    private ObjectNode tunnels(RequestUri request) {
+    private Map<String, @Nullable Object> tunnels(RequestUri request) {
         var state = state(request, "node", "site", "state", "offset", "limit");
         var node = filter(request, "node");
         var site = filter(request, "site");
@@ -215,7 +230,7 @@ final class ConsoleApi implements AutoCloseable {
         return page(state, request, "tunnels", found, MAX_TUNNEL_PAGE);
     }
 
-    private ObjectNode services(RequestUri request) {
+    private Map<String, @Nullable Object> services(RequestUri request) {
         var state = state(request, "q", "offset", "limit");
         var matches = search(request);
         var found =
@@ -227,7 +242,7 @@ final class ConsoleApi implements AutoCloseable {
         return page(state, request, "services", found, MAX_PAGE);
     }
 
-    private ObjectNode node(RequestUri request) {
+    private Map<String, @Nullable Object> node(RequestUri request) {
         var state = state(request, "name");
         var name = request.required("name");
         var node = state.snapshot().node(name);
@@ -245,14 +260,19 @@ final class ConsoleApi implements AutoCloseable {
                                                 && node.state() != NodeState.HEALTHY))
                         .limit(MAX_PROBLEMS)
                         .toList();
-        return withHistory(state, "node", name)
-                .putPOJO("node", node)
-                .putPOJO("tunnels", first(MAX_NODE_TUNNELS, tunnels))
-                .put("tunnelCount", tunnels.size())
-                .putPOJO("problems", problems);
+        var history = recentHistory(state, "node", name);
+        return dated(
+                state,
+                new NodeDetails(
+                        node,
+                        first(MAX_NODE_TUNNELS, tunnels),
+                        tunnels.size(),
+                        problems,
+                        history.entries(),
+                        history.problem()));
     }
 
-    private ObjectNode tunnel(RequestUri request) {
+    private Map<String, @Nullable Object> tunnel(RequestUri request) {
         var state = state(request, "a", "b");
         var a = request.required("a");
         var b = request.required("b");
@@ -261,7 +281,8 @@ final class ConsoleApi implements AutoCloseable {
                         .tunnel(a, b)
                         .orElseThrow(
                                 () -> notFound("tunnel between %s and %s".formatted(a, b), state));
-        return withHistory(state, "tunnel", a + "|" + b).putPOJO("tunnel", tunnel);
+        var history = recentHistory(state, "tunnel", a + "|" + b);
+        return dated(state, new TunnelDetails(tunnel, history.entries(), history.problem()));
     }
 
     private static QueryException notFound(String subject, ConsoleState state) {
@@ -272,32 +293,30 @@ final class ConsoleApi implements AutoCloseable {
                         : "the fabric had no %s at %s".formatted(subject, state.at()));
     }
 
-    /**
-     * Starts a response with a history, and with the reason why it is unavailable or incomplete.
-     */
-    private ObjectNode withHistory(ConsoleState state, String kind, String name) {
-        var body = dated(state);
-        body.putArray("history");
+    /** A history, with the reason why it is unavailable or incomplete. */
+    private record RecentHistory(List<HistoryReply.Entry> entries, @Nullable String problem) {}
+
+    private RecentHistory recentHistory(ConsoleState state, String kind, String name) {
         var at = state.at();
         // A failed database would delay the rest of the response until the query times out.
         if (state.problems().stream().anyMatch(problem -> problem.kind().equals("audit"))) {
-            return body.put("historyProblem", "the audit log cannot be read");
+            return new RecentHistory(List.of(), "the audit log cannot be read");
         }
         try {
             var until = at == null ? null : at.plusMillis(1);
             var history = history(kind, name, until, DEFAULT_PAGE, state.version());
-            var expiredUntil = history.path("expiredUntil").textValue();
+            var expiredUntil = history.expiredUntil();
             var notice =
                     expiredUntil == null
                             ? null
                             : "reports up to %s have expired".formatted(expiredUntil);
-            return body.put("historyProblem", notice).set("history", history.get("entries"));
+            return new RecentHistory(history.entries(), notice);
         } catch (QueryException failed) {
-            return body.put("historyProblem", failed.getMessage());
+            return new RecentHistory(List.of(), failed.getMessage());
         }
     }
 
-    private ObjectNode history(RequestUri request) {
+    private HistoryPage history(RequestUri request) {
         request.allowOnly("name", "kind", "until", "limit");
         return history(
                 request.optional("kind"),
@@ -307,39 +326,34 @@ final class ConsoleApi implements AutoCloseable {
                 0);
     }
 
-    private ObjectNode history(
+    private HistoryPage history(
             @Nullable String kind, String name, @Nullable Instant until, int limit, long version) {
         var parameters = new TreeMap<>(Map.of("name", name, "notes", "false", "limit", "" + limit));
         parameters.compute("kind", (_, _) -> kind);
         parameters.compute("until", (_, _) -> Objects.toString(until, null));
-        var line = apiRequest("history", parameters);
+        var target = new RequestUri("/v1/history", parameters).toString();
         return histories.get(
-                List.of(line, version),
+                List.of(target, version),
                 () -> {
-                    var answer = ConsoleJson.body(sources.api().apply(line));
-                    var entries = answer.path("entries");
-                    var body = ConsoleJson.object();
-                    body.put("expiredUntil", answer.path("expiredUntil").textValue());
-                    body.putArray("entries").addAll(entries.valueStream().toList().reversed());
-                    return body;
+                    var reply = sources.api().apply(target).reply(HistoryReply.class);
+                    return new HistoryPage(reply.expiredUntil(), reply.entries().reversed());
                 });
     }
 
-    private ObjectNode whyNot(RequestUri request) {
+    private Map<String, @Nullable Object> whyNot(RequestUri request) {
         if (request.instant("at") == null) {
             return queryNodes("explain", request, "from", "to");
         }
         var state = state(request, "from", "to");
-        return dated(state)
-                .setAll(
-                        PastPathExplainer.explain(
-                                state.snapshot(),
-                                request.required("from"),
-                                request.required("to")));
+        return dated(
+                state,
+                PastPathExplainer.explain(
+                        state.snapshot(), request.required("from"), request.required("to")));
     }
 
-    /** Passes a request to the authority API, which queries the nodes that the request names. */
-    private ObjectNode queryNodes(String query, RequestUri request, String... parameters) {
+    /** Queries the nodes that a request names. */
+    private Map<String, @Nullable Object> queryNodes(
+            String query, RequestUri request, String... parameters) {
         if (request.allowOnly(with(parameters, "at")).instant("at") != null) {
             throw new IllegalArgumentException(
                     "the audit log does not record the endpoints and DNS answers that a node"
@@ -350,15 +364,20 @@ final class ConsoleApi implements AutoCloseable {
         if (query.equals("resolve")) {
             values.putIfAbsent("type", "A");
         }
-        var line = apiRequest(query, values);
+        var parsed =
+                Objects.requireNonNull(
+                        DiagnosticsRequest.parse(new RequestUri("/v1/" + query, values)));
         return nodeQueries.get(
-                line,
-                () ->
-                        ConsoleJson.body(sources.api().apply(line))
-                                .putPOJO("asOf", sources.clock().instant()));
+                parsed,
+                () -> {
+                    var fields =
+                            Json.fields(sources.diagnostics().apply(parsed).reply(Record.class));
+                    fields.put("asOf", sources.clock().instant());
+                    return fields;
+                });
     }
 
-    private ObjectNode timeline(RequestUri request) {
+    private Record timeline(RequestUri request) {
         request.allowOnly("from", "to", "buckets");
         int buckets = number(request, "buckets", DEFAULT_BUCKETS, 1, MAX_BUCKETS);
         var requestedFrom = request.instant("from");
@@ -374,35 +393,33 @@ final class ConsoleApi implements AutoCloseable {
                     var from = requestedFrom != null ? requestedFrom : first != null ? first : to;
                     long period =
                             Math.max(0, to.toEpochMilli() - from.toEpochMilli()) / buckets + 1;
-                    return ConsoleJson.object()
-                            .putPOJO("first", first)
-                            .putPOJO("from", from)
-                            .putPOJO("to", to)
-                            .put("bucketMillis", period)
-                            .putPOJO("buckets", sources.audit().activity(from, period, buckets));
+                    return new ChangeTimeline(
+                            first,
+                            from,
+                            to,
+                            period,
+                            sources.audit().activity(from, period, buckets));
                 });
     }
 
-    private ObjectNode step(RequestUri request) {
+    private Record step(RequestUri request) {
         var at =
                 Objects.requireNonNullElse(
                         request.allowOnly("at").instant("at"), sources.clock().instant());
         return scans.get(
                 request,
                 () ->
-                        ConsoleJson.object()
-                                .putPOJO("previous", sources.audit().changeBefore(at))
-                                .putPOJO("next", sources.audit().changeAfter(at)));
+                        new AdjacentChanges(
+                                sources.audit().changeBefore(at), sources.audit().changeAfter(at)));
     }
 
-    private static ObjectNode page(
+    private static Map<String, @Nullable Object> page(
             ConsoleState state, RequestUri request, String field, List<?> all, int maxLimit) {
         int offset = Math.min(number(request, "offset", 0, 0, Integer.MAX_VALUE), all.size());
         int limit = number(request, "limit", DEFAULT_PAGE, 1, maxLimit);
-        return dated(state)
-                .put("total", all.size())
-                .put("offset", offset)
-                .putPOJO(field, first(limit, all.subList(offset, all.size())));
+        var fields = dated(state, new PagePosition(all.size(), offset));
+        fields.put(field, first(limit, all.subList(offset, all.size())));
+        return fields;
     }
 
     private static <T> List<T> first(int limit, List<T> all) {
@@ -440,9 +457,5 @@ final class ConsoleApi implements AutoCloseable {
 
     private static String[] with(String[] names, String name) {
         return Stream.concat(Stream.of(names), Stream.of(name)).toArray(String[]::new);
-    }
-
-    private static String apiRequest(String name, Map<String, String> parameters) {
-        return "GET " + new RequestUri("/v1/" + name, parameters);
     }
 }

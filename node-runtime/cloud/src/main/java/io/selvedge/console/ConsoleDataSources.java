@@ -5,6 +5,7 @@ package io.selvedge.console;
 import io.selvedge.actors.audit.AuditStatusReader;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.api.LiveFabricStatus;
+import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import java.time.InstantSource;
 import java.util.List;
@@ -15,9 +16,9 @@ import java.util.function.Supplier;
  * The sources of the console's data. All of them must be thread-safe.
  *
  * @param node the name of the node that serves the console
- * @param api answers a request line of the authority API, such as {@code GET /v1/history?name=a};
- *     may block on the database and on other nodes
- * @param diagnostics answers a diagnostic request with JSON; may block while nodes are queried
+ * @param api answers a request of the authority API, such as {@code /v1/history?name=a}; may block
+ *     on the database
+ * @param diagnostics answers a diagnostic request; may block while nodes are queried
  * @param grantedNodes supplies the nodes from the local records, which are shown if the audit log
  *     cannot be read
  */
@@ -26,7 +27,7 @@ public record ConsoleDataSources(
         String node,
         AuditStatusReader audit,
         Supplier<LiveFabricStatus> live,
-        Function<String, String> api,
-        Function<DiagnosticsRequest, String> diagnostics,
+        Function<String, ApiResponse> api,
+        Function<DiagnosticsRequest, ApiResponse> diagnostics,
         Supplier<List<FabricStatus.Node>> grantedNodes,
         InstantSource clock) {}

@@ -4,9 +4,9 @@ package io.selvedge.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
+import io.selvedge.json.Json;
 import io.selvedge.node.diagnostics.QueryException;
 import io.selvedge.node.diagnostics.RequestUri;
 import java.io.ByteArrayOutputStream;
@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -208,10 +209,8 @@ final class ConsoleHandler implements HttpHandler {
                 sendEvent(
                         out,
                         changed ? "change" : "tick",
-                        ConsoleJson.object()
-                                .putPOJO("now", clock.instant())
-                                .putPOJO("asOf", state.asOf())
-                                .put("version", state.version()));
+                        new ConsoleReplies.StateVersionEvent(
+                                clock.instant(), state.asOf(), state.version()));
                 sentVersion = state.version();
                 sentAt = System.nanoTime();
                 Thread.sleep(EVENT_INTERVAL);
@@ -219,11 +218,11 @@ final class ConsoleHandler implements HttpHandler {
                 Thread.sleep(STREAM_POLL_INTERVAL);
             }
         }
-        sendEvent(out, "expired", ConsoleJson.object());
+        sendEvent(out, "expired", Map.of());
     }
 
-    private static void sendEvent(OutputStream out, String name, JsonNode data) throws IOException {
-        var json = new String(ConsoleJson.bytes(data), UTF_8);
+    private static void sendEvent(OutputStream out, String name, Object data) throws IOException {
+        var json = Json.write(data);
         out.write(("event: " + name + "\ndata: " + json + "\n\n").getBytes(UTF_8));
         out.flush();
     }
@@ -233,13 +232,13 @@ final class ConsoleHandler implements HttpHandler {
         if (exchange.getRequestMethod().equals("HEAD")) {
             exchange.sendResponseHeaders(status, -1);
         } else {
-            sendJson(exchange, status, ConsoleJson.object().put("problem", message));
+            sendJson(exchange, status, Collections.singletonMap("problem", message));
         }
     }
 
-    private static void sendJson(HttpExchange exchange, int status, JsonNode body)
+    private static void sendJson(HttpExchange exchange, int status, Object body)
             throws IOException {
-        send(exchange, status, "application/json", ConsoleJson.bytes(body));
+        send(exchange, status, "application/json", Json.write(body).getBytes(UTF_8));
     }
 
     private static void send(HttpExchange exchange, int status, String type, byte[] content)

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.console;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.selvedge.console.ConsoleProblem.Severity;
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
 import io.selvedge.console.ConsoleSnapshot.NodeState;
@@ -15,6 +14,7 @@ import io.selvedge.model.Role;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.NodeCheckResult;
 import io.selvedge.node.diagnostics.PolicyEnforcementGaps;
+import io.selvedge.node.diagnostics.RemoteClusterReport;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -139,20 +139,20 @@ final class ConsoleProblemFinder {
         }
     }
 
-    /** Adds the failed clusters from the list that the {@code clusters} query returns. */
-    void addClusters(JsonNode clusters, Instant now) {
+    /** Adds the failed clusters. */
+    void addClusters(List<RemoteClusterReport> clusters, Instant now) {
         for (var cluster : clusters) {
-            if (cluster.path("failed").asBoolean()) {
-                var since = cluster.path("since").textValue();
+            if (cluster.failed()) {
+
                 add(
                         Severity.CRITICAL,
                         Subject.of("cluster"),
-                        "Cluster %s is unreachable".formatted(cluster.path("name").asText()),
+                        "Cluster %s is unreachable".formatted(cluster.name()),
                         Advice.of(
-                                cluster.path("problem").textValue(),
+                                cluster.problem(),
                                 "Check the connectors of both clusters.",
                                 "selvedge cluster list"),
-                        since == null ? null : Instant.parse(since),
+                        cluster.since(),
                         now);
             }
         }

@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.console;
 
-import com.fasterxml.jackson.annotation.JsonIgnore;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.TunnelHealth;
 import io.selvedge.model.Role;
@@ -107,23 +105,19 @@ final class ConsoleSnapshot {
             Instant since,
             @Nullable String cause,
             boolean backbone,
-            @JsonIgnore List<FabricStatus.TunnelEnd> reports) {
-        @JsonProperty
-        List<TunnelEndRow> ends() {
-            return reports.stream()
-                    .map(end ->
-                            new TunnelEndRow(
-                                    end.reporter(),
-                                    TunnelState.of(end.state()),
-                                    end.detail(),
-                                    end.since(),
-                                    end.cause()))
-                    .toList();
-        }
-    }
+            List<TunnelEndRow> ends) {}
 
     record TunnelEndRow(
-            String node, TunnelState state, String detail, Instant since, @Nullable String cause) {}
+            String node, TunnelState state, String detail, Instant since, @Nullable String cause) {
+        static TunnelEndRow of(FabricStatus.TunnelEnd end) {
+            return new TunnelEndRow(
+                    end.reporter(),
+                    TunnelState.of(end.state()),
+                    end.detail(),
+                    end.since(),
+                    end.cause());
+        }
+    }
 
     /**
      * A group of nodes that have tunnels to each other but not to a connector.
@@ -406,7 +400,7 @@ final class ConsoleSnapshot {
                         tunnel.since(),
                         tunnel.cause(),
                         tunnel.backbone(),
-                        tunnel.ends());
+                        tunnel.ends().stream().map(TunnelEndRow::of).toList());
         tunnels.add(row);
         a.tunnels.add(row);
         b.tunnels.add(row);

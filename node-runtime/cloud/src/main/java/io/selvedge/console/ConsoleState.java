@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.console;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import io.selvedge.node.diagnostics.RemoteClusterReport;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -22,5 +22,5 @@ record ConsoleState(
         long version,
         ConsoleSnapshot snapshot,
         List<ConsoleProblem> problems,
-        JsonNode clusters,
+        List<RemoteClusterReport> clusters,
         @Nullable Instant checkedAt) {}

@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.console;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.actors.audit.FabricStatus;
+import io.selvedge.json.Json;
 import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.FabricHealth;
-import io.selvedge.node.diagnostics.QueryException;
+import io.selvedge.node.diagnostics.RemoteClusterReport;
+import io.selvedge.node.diagnostics.RemoteClustersReply;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -84,7 +84,7 @@ final class LiveConsoleState implements AutoCloseable {
             @Nullable String auditFailure,
             Set<String> unresponsive,
             List<Problem> rejections,
-            List<String> clusters,
+            List<Map<String, @Nullable Object>> clusters,
             @Nullable Instant checked) {}
 
     private record CachedState(Inputs inputs, ConsoleState state, Instant time) {}
@@ -188,7 +188,7 @@ final class LiveConsoleState implements AutoCloseable {
         }
         compared = now;
         var live = sources.live().get();
-        var clusters = clusters();
+        var clusters = RemoteClustersReply.query(sources.diagnostics());
         var checked = checks;
         var inputs =
                 new Inputs(
@@ -203,12 +203,7 @@ final class LiveConsoleState implements AutoCloseable {
                                 .map(Map.Entry::getKey)
                                 .collect(Collectors.toSet()),
                         live.problems(),
-                        clusters.valueStream()
-                                .map(each ->
-                                        each.<ObjectNode>deepCopy()
-                                                .without("dataAgeSeconds")
-                                                .toString())
-                                .toList(),
+                        clusters.stream().map(LiveConsoleState::withoutAge).toList(),
                         checked == null ? null : checked.time());
         if (last == null || !last.inputs().equals(inputs)) {
             version++;
@@ -249,13 +244,10 @@ final class LiveConsoleState implements AutoCloseable {
                 now, null, sources.grantedNodes().get(), List.of(), List.of(), List.of());
     }
 
-    private JsonNode clusters() {
-        try {
-            return ConsoleJson.body(sources.diagnostics().apply(new DiagnosticsRequest.Clusters()))
-                    .path("clusters");
-        } catch (QueryException starting) {
-            return ConsoleJson.object().arrayNode();
-        }
+    private static Map<String, @Nullable Object> withoutAge(RemoteClusterReport cluster) {
+        var fields = Json.fields(cluster);
+        fields.remove("dataAgeSeconds");
+        return fields;
     }
 
     private void checkIfDue(int nodes, long revision, Instant now) {
@@ -273,7 +265,7 @@ final class LiveConsoleState implements AutoCloseable {
     private void check(Instant started) {
         try {
             var answer = sources.diagnostics().apply(new DiagnosticsRequest.Checks(null));
-            FabricHealth.parse(answer)
+            answer.replyIfOk(FabricHealth.class)
                     .ifPresent(health -> checks = new HealthCheckRun(health, started));
         } catch (RuntimeException failed) {
             LOG.debug("failed to run the health checks for the console", failed);

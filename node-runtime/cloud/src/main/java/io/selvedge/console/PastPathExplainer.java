@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.console;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
 import io.selvedge.console.ConsoleSnapshot.TunnelRow;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
+import io.selvedge.node.diagnostics.ExplainReply;
 import io.selvedge.node.diagnostics.QueryException;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +25,19 @@ final class PastPathExplainer {
     private final ConsoleSnapshot snapshot;
     private final List<PathStep> links = new ArrayList<>();
 
-    private record PathStep(
+    record PastExplanation(
+            boolean recorded,
+            String from,
+            String to,
+            ExplainReply.@Nullable Backends service,
+            ExplainReply.@Nullable PolicyDecision policy,
+            List<String> pending,
+            @Nullable PathStep broken,
+            List<PastPath> paths) {}
+
+    record PastPath(String from, String to, @Nullable String problem, List<PathStep> links) {}
+
+    record PathStep(
             String from,
             String to,
             String link,
@@ -43,27 +55,23 @@ final class PastPathExplainer {
      *
      * @throws QueryException if an end belonged to no node
      */
-    static ObjectNode explain(ConsoleSnapshot snapshot, String from, String to) {
+    static PastExplanation explain(ConsoleSnapshot snapshot, String from, String to) {
         var explainer = new PastPathExplainer(snapshot);
         var a = explainer.find(from);
         var b = explainer.find(to);
         explainer.addLinks(a, b);
-        var body = ConsoleJson.object().put("recorded", true);
-        body.put("from", a.name()).put("to", b.name()).putNull("service").putNull("policy");
-        body.putArray("pending");
-        body.putPOJO(
-                "broken",
-                explainer.links.stream()
-                        .filter(link -> link.state().equals("failed"))
-                        .findFirst()
-                        .orElse(null));
-        body.putArray("paths")
-                .addObject()
-                .put("from", a.name())
-                .put("to", b.name())
-                .putNull("problem")
-                .putPOJO("links", explainer.links);
-        return body;
+        var broken =
+                explainer.links.stream().filter(link -> link.state().equals("failed")).findFirst();
+        var path = new PastPath(a.name(), b.name(), null, explainer.links);
+        return new PastExplanation(
+                true,
+                a.name(),
+                b.name(),
+                null,
+                null,
+                List.of(),
+                broken.orElse(null),
+                List.of(path));
     }
 
     private void addLinks(NodeRow a, NodeRow b) {

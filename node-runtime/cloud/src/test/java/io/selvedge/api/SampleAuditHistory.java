@@ -18,7 +18,15 @@ import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Problem;
 import io.selvedge.model.ReportCause;
+import io.selvedge.node.diagnostics.ApiResponse;
+import io.selvedge.node.diagnostics.ConvergenceReply;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.node.diagnostics.ExplainReply;
+import io.selvedge.node.diagnostics.FabricHealth;
+import io.selvedge.node.diagnostics.PingReply;
+import io.selvedge.node.diagnostics.RemoteClustersReply;
+import io.selvedge.node.diagnostics.ResolveReply;
+import io.selvedge.node.diagnostics.ServiceReply;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -72,7 +80,21 @@ public final class SampleAuditHistory {
      * Returns a canned node reply to a diagnostic request. The path between edge1 and edge2 is
      * broken, and edge3 is unresponsive.
      */
-    public static String diagnosticsReply(DiagnosticsRequest request) {
+    public static ApiResponse diagnosticsReply(DiagnosticsRequest request) {
+        Class<?> type =
+                switch (request) {
+                    case DiagnosticsRequest.Explain _ -> ExplainReply.class;
+                    case DiagnosticsRequest.Checks _ -> FabricHealth.class;
+                    case DiagnosticsRequest.Clusters _ -> RemoteClustersReply.class;
+                    case DiagnosticsRequest.Service _ -> ServiceReply.class;
+                    case DiagnosticsRequest.Resolve _ -> ResolveReply.class;
+                    case DiagnosticsRequest.Convergence _ -> ConvergenceReply.class;
+                    default -> PingReply.class;
+                };
+        return ApiResponse.ok(Json.fromTree(Json.parse(responseText(request)).get("body"), type));
+    }
+
+    private static String responseText(DiagnosticsRequest request) {
         return switch (request) {
             case DiagnosticsRequest.Explain(var from, var to, _) -> explainReply(from, to);
             case DiagnosticsRequest.Checks _ ->

@@ -15,6 +15,7 @@ import io.selvedge.membership.AkkaClusterSettings;
 import io.selvedge.membership.AkkaClusterTimings;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
+import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.postgres.PostgresExtension;
 import java.io.IOException;
@@ -134,7 +135,12 @@ class BootstrapIT {
                             issuer, node, Files.createTempDirectory(directory, "stores"));
             var api =
                     new CloudAuthority.ApiParameters(
-                            node, PORT + 1, stores, _ -> true, Map::of, _ -> "{\"status\":503}");
+                            node,
+                            PORT + 1,
+                            stores,
+                            _ -> true,
+                            Map::of,
+                            _ -> ApiResponse.problem(503, "no node is running"));
             var parts =
                     new CloudAuthority.Parameters(
                             "beijing",

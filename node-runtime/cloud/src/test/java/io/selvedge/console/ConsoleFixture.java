@@ -17,12 +17,17 @@ import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.api.AuditApi;
 import io.selvedge.api.LiveFabricStatus;
+import io.selvedge.api.SampleAuditHistory;
+import io.selvedge.json.Json;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.Role;
+import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.node.diagnostics.FabricHealth;
+import io.selvedge.node.diagnostics.RemoteClustersReply;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -106,19 +111,21 @@ final class ConsoleFixture implements AutoCloseable {
                                 "cloud1",
                                 new JdbcAuditStatusReader(journal.reads()),
                                 live,
-                                api::line,
+                                api::get,
                                 this::diagnose,
                                 () -> List.of(granted),
                                 now::get),
                         0);
     }
 
-    private String diagnose(DiagnosticsRequest request) {
-        if (!(request instanceof DiagnosticsRequest.Clusters)) {
-            nodeQueries.add(request);
+    private ApiResponse diagnose(DiagnosticsRequest request) {
+        if (request instanceof DiagnosticsRequest.Clusters) {
+            return ApiResponse.ok(new RemoteClustersReply(List.of()));
         }
-        return "{\"status\":200,\"body\":%s}"
-                .formatted(request instanceof DiagnosticsRequest.Checks ? findings : "{}");
+        nodeQueries.add(request);
+        return request instanceof DiagnosticsRequest.Checks
+                ? ApiResponse.ok(Json.read(findings, FabricHealth.class))
+                : SampleAuditHistory.diagnosticsReply(request);
     }
 
     void report(int reporter, int peer, TunnelStage stage, double minute) throws SQLException {

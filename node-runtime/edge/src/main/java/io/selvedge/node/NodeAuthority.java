@@ -6,6 +6,7 @@ import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
+import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.settings.NodeIdentity;
@@ -95,7 +96,7 @@ public interface NodeAuthority extends AutoCloseable {
             ActiveProblems problems,
             RenewalSender renewalSender,
             Supplier<Map<String, Instant>> lastSeen,
-            Function<DiagnosticsRequest, String> diagnostics,
+            Function<DiagnosticsRequest, ApiResponse> diagnostics,
             RecordLookup records,
             Consumer<List<SignedRecord>> publish) {}
 

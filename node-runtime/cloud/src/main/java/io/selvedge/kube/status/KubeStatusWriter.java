@@ -14,6 +14,7 @@ import io.selvedge.kube.control.LoopClock;
 import io.selvedge.kube.control.ObjectApplier;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Problem;
+import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.FabricHealth;
 import java.io.IOException;
@@ -94,11 +95,11 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
      * @param healthVersion supplies a number that changes when a node reports a change of health
      */
     public record NodeHealthSource(
-            Function<DiagnosticsRequest, String> diagnostics,
+            Function<DiagnosticsRequest, ApiResponse> diagnostics,
             Supplier<Map<String, Instant>> lastSeen,
             LongSupplier healthVersion) {
         public NodeHealthSource(
-                Function<DiagnosticsRequest, String> diagnostics,
+                Function<DiagnosticsRequest, ApiResponse> diagnostics,
                 Supplier<Map<String, Instant>> lastSeen) {
             this(diagnostics, lastSeen, () -> 0);
         }
@@ -277,7 +278,7 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
         }
         polledHealthVersion = healthVersion();
         var answer = nodes.diagnostics().apply(new DiagnosticsRequest.Checks(null));
-        var poll = FabricHealth.parse(answer).orElse(null);
+        var poll = answer.replyIfOk(FabricHealth.class).orElse(null);
         var snapshot = Map.copyOf(objects);
         var calculator =
                 new StatusCalculator(

@@ -11,6 +11,7 @@ import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.selvedge.intent.IntentKind;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.control.LoopClock;
+import io.selvedge.node.diagnostics.ApiResponse;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -49,7 +50,9 @@ class KubeStatusWriterTest {
 
     @BeforeEach
     void startWriter() throws IOException {
-        var nodes = new KubeStatusWriter.NodeHealthSource(_ -> "{\"status\":503}", Map::of);
+        var nodes =
+                new KubeStatusWriter.NodeHealthSource(
+                        _ -> ApiResponse.problem(503, "no node is running"), Map::of);
         status = KubeStatusWriter.start(access(server.getAddress().getPort()), nodes, clock);
     }
 

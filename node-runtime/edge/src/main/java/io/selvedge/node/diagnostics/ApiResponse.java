@@ -3,6 +3,7 @@
 package io.selvedge.node.diagnostics;
 
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,23 @@ public record ApiResponse(int status, Object body) {
         public Failure {
             problem = problem.replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", "\uFFFD");
         }
+    }
+
+    /**
+     * Returns the body of a successful response.
+     *
+     * @throws QueryException if the request has failed
+     */
+    public <R> R reply(Class<R> type) {
+        if (body instanceof Failure failure) {
+            throw new QueryException(status, failure.problem());
+        }
+        return type.cast(body);
+    }
+
+    /** Returns the body, or empty if the request has failed. */
+    public <R> Optional<R> replyIfOk(Class<R> type) {
+        return body instanceof Failure ? Optional.empty() : Optional.of(type.cast(body));
     }
 
     public static ApiResponse ok(Object body) {

@@ -46,8 +46,7 @@ import org.jspecify.annotations.Nullable;
  * Answers diagnostic queries that need information from several nodes, such as {@code why-not},
  * {@code doctor} and {@code ping}, by querying each node involved.
  *
- * <p>Responses have the form {@code {"status": .., "body": ..}} with HTTP status codes.
- * Thread-safe. Calls block for at most a few seconds.
+ * <p>Thread-safe. Calls block for at most a few seconds.
  */
 public final class DiagnosticsService {
     private final StatusRegistry statusRegistry;
@@ -117,11 +116,11 @@ public final class DiagnosticsService {
         } catch (IllegalArgumentException invalid) {
             return Json.write(ApiResponse.problem(400, invalid.getMessage()));
         }
-        return request == null ? null : answer(request);
+        return request == null ? null : Json.write(answer(request));
     }
 
-    /** Answers a request with a JSON document, and may block while other nodes are queried. */
-    public String answer(DiagnosticsRequest request) {
+    /** Answers a request, and may block while other nodes are queried. */
+    public ApiResponse answer(DiagnosticsRequest request) {
         try {
             var state = state();
             var pods = new PodDirectory(statusRegistry, state);
@@ -146,9 +145,9 @@ public final class DiagnosticsService {
                         case Ping(var from, var to, var count) ->
                                 pings.ping(state, pods.nodeOf(from), pods.addressOf(to), count);
                     };
-            return Json.write(ApiResponse.ok(body));
+            return ApiResponse.ok(body);
         } catch (QueryException problem) {
-            return Json.write(ApiResponse.problem(problem.status(), problem.getMessage()));
+            return ApiResponse.problem(problem.status(), problem.getMessage());
         }
     }
 

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.json.Json;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.LocalNodeHealth;
@@ -15,8 +14,6 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -86,16 +83,6 @@ public record FabricHealth(
                 .flatMap(node -> Stream.ofNullable(view.grant(node)))
                 .map(grant -> grant.payload().name())
                 .toList();
-    }
-
-    /**
-     * Reads the response to {@link DiagnosticsRequest.Checks}. Returns empty if the request failed.
-     */
-    public static Optional<FabricHealth> parse(String response) {
-        var tree = Json.parse(response);
-        return Objects.equals(tree.get("status"), 200)
-                ? Optional.of(Json.fromTree(tree.get("body"), FabricHealth.class))
-                : Optional.empty();
     }
 
     public SortedMap<String, NodeCheckResult> nodesByName() {

@@ -114,8 +114,8 @@ class DiagnosticsServiceTest {
                 .map(NodeCheckResult::responded)
                 .containsExactly(true, false, false, false);
         assertThat(
-                        FabricHealth.parse(cloud.answer(new DiagnosticsRequest.Checks(2_000)))
-                                .orElseThrow()
+                        cloud.answer(new DiagnosticsRequest.Checks(2_000))
+                                .reply(FabricHealth.class)
                                 .nodes())
                 .filteredOn(each -> each.cause().equals("did not respond"))
                 .map(NodeCheckResult::node)

@@ -9,10 +9,10 @@ import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.RemoteClusterTable;
 import io.selvedge.driver.PortTester;
 import io.selvedge.json.Json;
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RemoteClusterRoutes;
@@ -55,13 +55,13 @@ class RemoteClusterDiagnosticsTest {
     void explainsWorkingPathAndPingsRemoteEnd() throws IOException {
         var body = explain("beijing.edge1", "shanghai.edge1");
 
-        assertThat(body.object("broken")).isNull();
-        assertThat(body.objects("paths").getFirst().objects("links"))
-                .map(link -> link.text("link") + " " + link.text("state"))
+        assertThat(body.broken()).isNull();
+        assertThat(body.paths().getFirst().links())
+                .map(link -> EnumNames.kebab(link.link()) + " " + EnumNames.kebab(link.state()))
                 .containsExactly(
                         "admission ok", "community ok", "profile ok", "path ok", "probes ok");
-        assertThat(explain("10.101.0.7", "edge1").text("from")).isEqualTo("shanghai.connector");
-        assertThat(explain("beijing.connector", "shanghai.cloud1").text("to"))
+        assertThat(explain("10.101.0.7", "edge1").from()).isEqualTo("shanghai.connector");
+        assertThat(explain("beijing.connector", "shanghai.cloud1").to())
                 .isEqualTo("shanghai.connector");
         assertThat(pinged).containsExactly("10.101.1.254", "10.101.0.7");
     }
@@ -73,33 +73,24 @@ class RemoteClusterDiagnosticsTest {
                 .forEach(set::replace);
 
         for (var pod : List.of("10.192.1.7", "10.101.1.7", "10.101.1.7@shanghai")) {
-            var links =
-                    explain("10.193.1.9@shanghai", pod)
-                            .objects("paths")
-                            .getFirst()
-                            .objects("links");
-            assertThat(links.get(1).text("message"))
+            var links = explain("10.193.1.9@shanghai", pod).paths().getFirst().links();
+            assertThat(links.get(1).message())
                     .isEqualTo(
                             "10.192.1.7 is the pod 10.101.1.7 of shanghai; beijing reaches 10.101.0.0/16 of shanghai at 10.192.0.0/16;"
                                     + " shanghai reaches 10.100.0.0/16 of beijing at 10.193.0.0/16");
         }
         assertThat(pinged).containsOnly("10.192.1.7");
-        var checks = query(new DiagnosticsRequest.Checks(null));
-        assertThat(JsonSchemas.violations("checks.schema.json", Json.write(checks.fields())))
-                .isEmpty();
+        var checks = checks();
+        assertThat(JsonSchemas.violations("checks.schema.json", Json.write(checks))).isEmpty();
         assertThat(clusters(checks).table())
                 .containsPattern("shanghai +10.101.0.0/16 +beijing +10.192.0.0/16");
 
         TranslatedCluster.of(SUZHOU, "10.194.0.0/16", Map.of("10.101.0.0/16", BEIJING.podCidr()))
                 .records(2)
                 .forEach(set::replace);
-        assertThat(
-                        query(new DiagnosticsRequest.Explain("edge1", "10.101.1.7", null))
-                                .text("problem"))
+        assertThat(failure(new DiagnosticsRequest.Explain("edge1", "10.101.1.7", null)))
                 .contains("different meanings", "as in 10.101.1.7@");
-        assertThat(
-                        query(new DiagnosticsRequest.Explain("edge1", "fd00::7@suzhou", null))
-                                .text("problem"))
+        assertThat(failure(new DiagnosticsRequest.Explain("edge1", "fd00::7@suzhou", null)))
                 .contains("not the address of a pod in cluster suzhou");
     }
 
@@ -119,19 +110,19 @@ class RemoteClusterDiagnosticsTest {
         var remote = new Subject("shanghai", "edge1");
         var relayed = new RemoteEdgePath(remote, null, "the connectors translate");
         paths.computeIfPresent("shanghai", (_, path) -> path.withEdges(List.of(relayed)));
-        assertThat(Json.write(explain("edge1", "shanghai.edge1").fields()))
+        assertThat(Json.write(explain("edge1", "shanghai.edge1")))
                 .contains("the edges use no direct tunnel: the connectors translate");
 
         var endpoint = new IkeEndpoint(IpAddress.parse("203.0.113.1"), 4500);
         var direct = new RemoteEdgePath(remote, endpoint, "it is public");
         route("shanghai", RemoteClusterRoutes.State.DOWN);
         paths.computeIfPresent("shanghai", (_, path) -> path.withEdges(List.of(direct)));
-        assertThat(Json.write(explain("edge1", "10.101.1.7").fields()))
+        assertThat(Json.write(explain("edge1", "10.101.1.7")))
                 .contains("direct tunnel to the edge shanghai.edge1 at 203.0.113.1");
         assertThat(broken("edge1", "shanghai.connector")).contains("no route to cluster");
 
         set.publish(EDGE, new RemoteEdgeTunnels(new TreeSet<>(List.of(remote))));
-        assertThat(clusters(query(new DiagnosticsRequest.Checks(null))).table())
+        assertThat(clusters(checks()).table())
                 .containsPattern("edge1 +shanghai.edge1 +direct")
                 .containsPattern("edge1 +suzhou.edge1 +relay");
     }
@@ -180,34 +171,24 @@ class RemoteClusterDiagnosticsTest {
 
     @Test
     void rejectsTwoRemoteEndsAndUnknownAddress() throws IOException {
-        assertThat(
-                        query(
-                                        new DiagnosticsRequest.Explain(
-                                                "shanghai.edge1", "suzhou.edge1", null))
-                                .text("problem"))
+        assertThat(failure(new DiagnosticsRequest.Explain("shanghai.edge1", "suzhou.edge1", null)))
                 .contains("neither");
-        assertThat(
-                        query(new DiagnosticsRequest.Explain("edge1", "192.0.2.1", null))
-                                .text("problem"))
+        assertThat(failure(new DiagnosticsRequest.Explain("edge1", "192.0.2.1", null)))
                 .contains("not found");
     }
 
     @Test
     void doctorListsClustersWithoutBlamingNode() throws IOException {
-        var before =
-                Json.fromTree(
-                        query(new DiagnosticsRequest.Checks(null)).fields(), FabricHealth.class);
+        var before = checks();
         assertThat(before.problems()).noneMatch(Problem::isError);
         route("shanghai", RemoteClusterRoutes.State.DOWN);
         remove(SUZHOU);
 
-        var checks = query(new DiagnosticsRequest.Checks(null));
+        var checks = checks();
 
-        assertThat(JsonSchemas.violations("checks.schema.json", Json.write(checks.fields())))
-                .isEmpty();
+        assertThat(JsonSchemas.violations("checks.schema.json", Json.write(checks))).isEmpty();
         var clusters = clusters(checks);
-        var health = Json.fromTree(checks.fields(), FabricHealth.class);
-        assertThat(health.problems()).anyMatch(Problem::isError);
+        assertThat(checks.problems()).anyMatch(Problem::isError);
         assertThat(clusters.table())
                 .containsPattern("berlin +direct +to cloud1 +current")
                 .containsPattern("shanghai +down +none .* 10 min old")
@@ -217,10 +198,10 @@ class RemoteClusterDiagnosticsTest {
                         "! cluster shanghai: no tunnel",
                         "- cluster suzhou: the host has removed",
                         "cluster invite suzhou");
-        var connector = health.nodes().getFirst();
+        var connector = checks.nodes().getFirst();
         assertThat(connector.health()).isEqualTo(before.nodes().getFirst().health());
         assertThat(connector.problems()).singleElement().matches(each -> !each.isError());
-        assertThat(health.allProblems())
+        assertThat(checks.allProblems())
                 .filteredOn(each -> each.message().contains("cluster shanghai"))
                 .hasSize(1);
     }
@@ -256,20 +237,27 @@ class RemoteClusterDiagnosticsTest {
     }
 
     private String broken(String from, String to) throws IOException {
-        var link = Objects.requireNonNull(explain(from, to).object("broken"));
-        return "%s: %s; %s".formatted(link.text("link"), link.text("message"), link.text("fix"));
+        var link = Objects.requireNonNull(explain(from, to).broken());
+        return "%s: %s; %s".formatted(EnumNames.kebab(link.link()), link.message(), link.fix());
     }
 
-    private JsonFieldReader explain(String from, String to) throws IOException {
-        var body = query(new DiagnosticsRequest.Explain(from, to, null));
-        assertThat(JsonSchemas.violations("explain.schema.json", Json.write(body.fields())))
-                .isEmpty();
+    private ExplainReply explain(String from, String to) throws IOException {
+        var body =
+                node(CONNECTOR)
+                        .answer(new DiagnosticsRequest.Explain(from, to, null))
+                        .reply(ExplainReply.class);
+        assertThat(JsonSchemas.violations("explain.schema.json", Json.write(body))).isEmpty();
         return body;
     }
 
-    private JsonFieldReader query(DiagnosticsRequest request) {
-        var reply = new JsonFieldReader(Json.parse(node(CONNECTOR).answer(request)));
-        return Objects.requireNonNull(reply.object("body"));
+    private FabricHealth checks() {
+        return node(CONNECTOR)
+                .answer(new DiagnosticsRequest.Checks(null))
+                .reply(FabricHealth.class);
+    }
+
+    private String failure(DiagnosticsRequest request) {
+        return ((ApiResponse.Failure) node(CONNECTOR).answer(request).body()).problem();
     }
 
     private DiagnosticsService node(int node) {
@@ -299,7 +287,7 @@ class RemoteClusterDiagnosticsTest {
     @Test
     void testsPortOfRemotePodInsteadOfPing() throws IOException {
         roundTrip = -1;
-        assertThat(explain("edge1", "10.101.1.7:8080").object("broken")).isNull();
+        assertThat(explain("edge1", "10.101.1.7:8080").broken()).isNull();
         assertThat(pinged).containsExactly("tcp 10.101.1.7 8080");
 
         portResult = PortTester.Result.REFUSED;
@@ -307,11 +295,10 @@ class RemoteClusterDiagnosticsTest {
         portResult = PortTester.Result.NO_REPLY;
         assertThat(broken("edge1", "10.101.1.7:8080"))
                 .contains("does not answer", "network policies of cluster shanghai");
-        assertThat(explain("edge1", "10.101.1.7:53/udp").object("broken")).isNull();
+        assertThat(explain("edge1", "10.101.1.7:53/udp").broken()).isNull();
     }
 
-    private static RemoteClusterTable clusters(JsonFieldReader checks) {
-        return new RemoteClusterTable(
-                Json.fromTree(checks.fields(), RemoteClustersReply.class).clusters());
+    private static RemoteClusterTable clusters(FabricHealth checks) {
+        return new RemoteClusterTable(checks.clusters());
     }
 }

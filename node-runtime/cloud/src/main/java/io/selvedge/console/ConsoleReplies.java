@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.console;
+
+import io.selvedge.actors.audit.AuditStatusReader.ChangesPerPeriod;
+import io.selvedge.api.HistoryReply;
+import io.selvedge.console.ConsoleSnapshot.NodeRow;
+import io.selvedge.console.ConsoleSnapshot.NodeState;
+import io.selvedge.console.ConsoleSnapshot.PartitionRow;
+import io.selvedge.console.ConsoleSnapshot.SiteLink;
+import io.selvedge.console.ConsoleSnapshot.SiteRow;
+import io.selvedge.console.ConsoleSnapshot.TunnelRow;
+import io.selvedge.console.ConsoleSnapshot.TunnelState;
+import io.selvedge.node.diagnostics.RemoteClusterReport;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The replies of the console, as described in {@code docs/reference/console-api.md}. The front end
+ * reads the components by name. {@link ConsoleApi} adds the times {@code now}, {@code at} and
+ * {@code asOf}.
+ */
+final class ConsoleReplies {
+    private ConsoleReplies() {}
+
+    record FabricOverview(
+            long version,
+            String cluster,
+            String servedBy,
+            Map<NodeState, Integer> nodes,
+            Map<TunnelState, Integer> tunnels,
+            @Nullable Instant checkedAt,
+            List<ConsoleProblem> problems,
+            int problemCount,
+            List<PartitionRow> partitions,
+            List<SiteRow> sites,
+            List<SiteLink> links,
+            int linkCount,
+            List<RemoteClusterReport> clusters,
+            @Nullable NodesAndTunnels map) {}
+
+    record NodesAndTunnels(Collection<NodeRow> nodes, List<TunnelRow> tunnels) {}
+
+    record PagePosition(int total, int offset) {}
+
+    record NodeDetails(
+            NodeRow node,
+            List<TunnelRow> tunnels,
+            int tunnelCount,
+            List<ConsoleProblem> problems,
+            List<HistoryReply.Entry> history,
+            @Nullable String historyProblem) {}
+
+    record TunnelDetails(
+            TunnelRow tunnel, List<HistoryReply.Entry> history, @Nullable String historyProblem) {}
+
+    /** History entries, newest first. */
+    record HistoryPage(@Nullable Instant expiredUntil, List<HistoryReply.Entry> entries) {}
+
+    record ChangeTimeline(
+            @Nullable Instant first,
+            Instant from,
+            Instant to,
+            long bucketMillis,
+            List<ChangesPerPeriod> buckets) {}
+
+    record AdjacentChanges(@Nullable Instant previous, @Nullable Instant next) {}
+
+    record StateVersionEvent(Instant now, Instant asOf, long version) {}
+}
