@@ -2,7 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.actors.audit.FabricStatus;
+import io.selvedge.actors.audit.TunnelHealth;
 import io.selvedge.api.HistoryReply;
+import io.selvedge.api.StatusReply;
 import io.selvedge.apply.ManifestObjectStatus;
 import io.selvedge.apply.ObjectKindNames;
 import io.selvedge.cli.support.CommandException;
@@ -13,7 +16,6 @@ import io.selvedge.cli.support.SlowCommandNotice;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.YamlText;
-import io.selvedge.json.Json;
 import io.selvedge.node.diagnostics.FabricHealth;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -75,6 +77,28 @@ final class DescribeCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output = new OutputOption();
 
+    /** The output of {@code selvedge describe -o json}. */
+    record Output(List<ObjectDetails> objects) {}
+
+    /**
+     * An object with the fields that {@code selvedge get} prints, and its tunnels, problems and
+     * events.
+     *
+     * @param tunnels the tunnels that the object depends on
+     * @param events the latest entries of its history
+     */
+    record ObjectDetails(
+            String kind,
+            String name,
+            String file,
+            @Nullable Integer line,
+            ListedObject.DeclarationStatus status,
+            @Nullable Map<String, Object> manifest,
+            @Nullable Record live,
+            List<FabricStatus.Tunnel> tunnels,
+            List<String> problems,
+            List<HistoryReply.Entry> events) {}
+
     private record Description(
             ListedObject object,
             List<ListedObject> tunnels,
@@ -92,10 +116,7 @@ final class DescribeCommand implements Callable<Integer> {
                         descriptions.stream()
                                 .map(DescribeCommand::text)
                                 .collect(Collectors.joining("\n\n")),
-                () ->
-                        Map.of(
-                                "objects",
-                                descriptions.stream().map(DescribeCommand::fields).toList()));
+                () -> new Output(descriptions.stream().map(DescribeCommand::details).toList()));
         var err = spec.commandLine().getErr();
         if (descriptions.isEmpty()) {
             err.println(
@@ -146,7 +167,7 @@ final class DescribeCommand implements Callable<Integer> {
             case "Node" -> List.of(object.name());
             case ObjectKindNames.TUNNEL -> List.of(object.name().split(":", -1));
             case "Pod" -> List.of(object.cells().getOrDefault("NODE", ""));
-            case "Community" -> object.live().texts("members");
+            case "Community" -> object.members();
             default -> List.of();
         };
     }
@@ -155,7 +176,8 @@ final class DescribeCommand implements Callable<Integer> {
             ObjectLister lister, ListedObject object, List<String> nodes) {
         var problems = new LinkedHashSet<String>();
         boolean isFabric = object.kind().equals("Fabric");
-        problems.add(object.live().text("problem"));
+        var cells = object.cells();
+        problems.add(cells.getOrDefault("PROBLEM", ""));
         var declared = object.declared();
         boolean hasError =
                 declared != null
@@ -166,18 +188,21 @@ final class DescribeCommand implements Callable<Integer> {
         if (hasError && declared != null) {
             subjects.add(declared.file());
         }
-        var all = new ArrayList<>(lister.queryOrWarn(ObjectLister.STATUS_QUERY).problems());
+        var all = new ArrayList<>(lister.rejections());
         if (CHECKED_KINDS.contains(object.kind())) {
-            var checks =
-                    lister.queryOrWarn(
-                            "GET /v1/checks?within=" + StatusCommand.CHECK_DEADLINE_MILLIS);
-            all.addAll(Json.fromTree(checks.fields(), FabricHealth.class).allProblems());
+            lister.queryOrWarn(
+                            "GET /v1/checks?within=" + StatusCommand.CHECK_DEADLINE_MILLIS,
+                            FabricHealth.class)
+                    .ifPresent(checks -> all.addAll(checks.allProblems()));
         }
         all.stream()
                 .filter(each -> isFabric || subjects.contains(each.subject()))
                 .forEach(each -> problems.add((each.isError() ? "" : "warning: ") + each));
-        problems.add(object.live().text("cause"));
-        problems.add(ListedObject.child(object.live(), "health").text("cause"));
+        problems.add(cells.getOrDefault("CAUSE", ""));
+        object.live(StatusReply.Node.class)
+                .map(StatusReply.Node::health)
+                .map(FabricStatus.Health::cause)
+                .ifPresent(problems::add);
         problems.remove("");
         if (hasError && problems.isEmpty()) {
             problems.add("the manifest has an error; for details, run: selvedge doctor");
@@ -201,8 +226,9 @@ final class DescribeCommand implements Callable<Integer> {
         var history =
                 lister.queryOrWarn(
                         "GET /v1/history?name=%s&kind=%s&notes=false&limit=%d"
-                                .formatted(name, kind, 4 * MAX_EVENTS));
-        var entries = Json.fromTree(history.fields(), HistoryReply.class).entries();
+                                .formatted(name, kind, 4 * MAX_EVENTS),
+                        HistoryReply.class);
+        var entries = history.map(HistoryReply::entries).orElse(List.of());
         return latestEvents(entries, kind.equals("node"));
     }
 
@@ -239,7 +265,7 @@ final class DescribeCommand implements Callable<Integer> {
                     }
                 });
         var text = new StringBuilder(state.toString());
-        var spec = ListedObject.child(object.manifest(), "spec").fields();
+        var spec = object.spec();
         if (!spec.isEmpty() && !Set.of("Node", "Community", "Pod").contains(object.kind())) {
             text.append("\nSpec:\n").append(YamlText.of(spec).indent(2));
         }
@@ -249,7 +275,7 @@ final class DescribeCommand implements Callable<Integer> {
                     tunnels.stream()
                             .sorted(
                                     Comparator.comparing(each ->
-                                            each.live().text("state").equals("established")))
+                                            tunnel(each).state() == TunnelHealth.ESTABLISHED))
                             .limit(MAX_PRINTED_TUNNELS)
                             .toList();
             text.append("\nTunnels:\n").append(GetCommand.tables(printed));
@@ -269,13 +295,22 @@ final class DescribeCommand implements Callable<Integer> {
         return text + (events.isEmpty() ? "\nEvents: none\n" : "\nEvents:\n" + events);
     }
 
-    private static Map<String, @Nullable Object> fields(Description description) {
-        var fields = description.object().fields();
-        fields.put(
-                "tunnels",
-                description.tunnels().stream().map(each -> each.live().fields()).toList());
-        fields.put("problems", description.problems());
-        fields.put("events", description.events());
-        return fields;
+    private static FabricStatus.Tunnel tunnel(ListedObject object) {
+        return object.live(FabricStatus.Tunnel.class).orElseThrow();
+    }
+
+    private static ObjectDetails details(Description description) {
+        var object = description.object();
+        return new ObjectDetails(
+                object.kind(),
+                object.name(),
+                object.file(),
+                object.line(),
+                object.declarationStatus(),
+                object.manifest(),
+                object.live(),
+                description.tunnels().stream().map(DescribeCommand::tunnel).toList(),
+                description.problems(),
+                description.events());
     }
 }

@@ -17,6 +17,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
@@ -52,6 +53,44 @@ final class GetCommand implements Callable<Integer> {
         json,
         yaml,
         name
+    }
+
+    /** The output of {@code selvedge get -o json}. */
+    record Output(List<ObjectSummary> objects) {}
+
+    /**
+     * An object with its manifest and its current state.
+     *
+     * @param file the file in the authority's manifest directory; empty if the object is not from a
+     *     file
+     * @param line null if the file no longer contains the object
+     * @param status accepted: the current manifest is in effect. partly-accepted: a part of it is
+     *     ignored. last-good: the last valid version is in effect. rejected: no version is in
+     *     effect. undeclared: the object has no manifest.
+     * @param manifest the manifest that is in effect, or null
+     * @param live the current state, as in /v1/status; for a pod, its name, node and addresses; for
+     *     a ServiceImport, its name, type, ips, ports, clusters (oldest export first) and
+     *     conflicts; for an Enrollment, its state, roles, fabricAddress, certificateUntil,
+     *     recordKey and ikeKeySha256. Null if there is none.
+     */
+    record ObjectSummary(
+            String kind,
+            String name,
+            String file,
+            @Nullable Integer line,
+            ListedObject.DeclarationStatus status,
+            @Nullable Map<String, Object> manifest,
+            @Nullable Record live) {
+        static ObjectSummary of(ListedObject object) {
+            return new ObjectSummary(
+                    object.kind(),
+                    object.name(),
+                    object.file(),
+                    object.line(),
+                    object.declarationStatus(),
+                    object.manifest(),
+                    object.live());
+        }
     }
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -156,7 +195,7 @@ final class GetCommand implements Callable<Integer> {
 
     private static boolean differs(@Nullable ListedObject before, ListedObject now) {
         return before == null
-                || !before.manifest().equals(now.manifest())
+                || !Objects.equals(before.manifest(), now.manifest())
                 || !stableCells(before).equals(stableCells(now));
     }
 
@@ -175,9 +214,7 @@ final class GetCommand implements Callable<Integer> {
                     objects.stream()
                             .map(each -> each.reference() + "\n")
                             .collect(Collectors.joining());
-            case json ->
-                    Json.pretty(
-                            Map.of("objects", objects.stream().map(ListedObject::fields).toList()));
+            case json -> Json.pretty(new Output(objects.stream().map(ObjectSummary::of).toList()));
             case yaml -> objects.stream().map(GetCommand::yaml).collect(Collectors.joining());
         };
     }
@@ -189,10 +226,10 @@ final class GetCommand implements Callable<Integer> {
             var manifest = declared.manifest();
             return manifest == null ? "" : "---\n" + YamlText.of(manifest);
         }
-        var document = new LinkedHashMap<String, Object>();
+        var document = new LinkedHashMap<String, @Nullable Object>();
         document.put("kind", object.kind());
         document.put("metadata", Map.of("name", object.name()));
-        document.put("status", object.live().fields());
+        document.put("status", object.live());
         return "---\n" + YamlText.of(document);
     }
 

@@ -3,21 +3,26 @@
 package io.selvedge.cli;
 
 import io.selvedge.actors.audit.FabricStatus;
+import io.selvedge.api.StatusReply;
 import io.selvedge.apply.ManifestObjectStatus;
 import io.selvedge.apply.ObjectKindNames;
-import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.cli.support.RemoteClusterTable;
+import io.selvedge.cli.support.Terminal;
 import io.selvedge.enrollment.NodeInventoryEntry;
-import io.selvedge.json.Json;
+import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
+import io.selvedge.node.diagnostics.PodsReply;
 import io.selvedge.node.diagnostics.RemoteClusterReport;
+import io.selvedge.node.diagnostics.ServiceImportsReply.ServiceImport;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Function;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -25,22 +30,39 @@ import org.jspecify.annotations.Nullable;
  * An object as {@code get} and {@code describe} show it.
  *
  * @param declared the object in the desired state, or null if it is not declared
- * @param live the current state that the authority reports; has no fields if there is none
+ * @param live the current state that the authority reports, or null if there is none
  */
 record ListedObject(
-        String kind, String name, @Nullable ManifestObjectStatus declared, JsonFieldReader live) {
-    static final JsonFieldReader NONE = new JsonFieldReader(Map.of());
+        String kind, String name, @Nullable ManifestObjectStatus declared, @Nullable Record live) {
+    /** The {@link ManifestObjectStatus.Acceptance} of an object, or that it has no manifest. */
+    enum DeclarationStatus {
+        ACCEPTED,
+        PARTLY_ACCEPTED,
+        LAST_GOOD,
+        REJECTED,
+        UNDECLARED
+    }
+
+    private record NodeEnrollment(
+            NodeInventoryEntry.Stage state,
+            List<Role> roles,
+            @Nullable IpAddress fabricAddress,
+            @Nullable Instant certificateUntil,
+            String recordKey,
+            @Nullable String ikeKeySha256) {}
 
     static ListedObject of(NodeInventoryEntry node) {
-        var fields = new LinkedHashMap<String, @Nullable Object>();
-        fields.put("state", node.stage().toString());
-        fields.put("roles", node.roles().stream().map(Role::toString).toList());
-        fields.put("fabricAddress", Objects.toString(node.fabricAddress(), ""));
-        fields.put("certificateUntil", Objects.toString(node.certificateUntil(), ""));
-        fields.put("recordKey", Objects.toString(node.recordKey(), ""));
-        fields.put("ikeKeySha256", node.ikeFingerprint());
         return new ListedObject(
-                ObjectKindNames.ENROLLMENT, node.name(), null, new JsonFieldReader(fields));
+                ObjectKindNames.ENROLLMENT,
+                node.name(),
+                null,
+                new NodeEnrollment(
+                        node.stage(),
+                        List.copyOf(node.roles()),
+                        node.fabricAddress(),
+                        node.certificateUntil(),
+                        Objects.toString(node.recordKey(), ""),
+                        node.ikeFingerprint()));
     }
 
     /** Returns the name in the form {@code KIND/NAME}, which all commands accept. */
@@ -52,112 +74,134 @@ record ListedObject(
         return declared == null ? "" : declared.acceptance().toString();
     }
 
-    String source() {
+    DeclarationStatus declarationStatus() {
         return declared == null
-                ? ""
-                : declared.file() + (declared.line() == 0 ? "" : ":" + declared.line());
+                ? DeclarationStatus.UNDECLARED
+                : DeclarationStatus.valueOf(declared.acceptance().name());
+    }
+
+    String file() {
+        return declared == null ? "" : declared.file();
+    }
+
+    @Nullable Integer line() {
+        return declared == null || declared.line() == 0 ? null : declared.line();
+    }
+
+    String source() {
+        return file() + (line() == null ? "" : ":" + line());
+    }
+
+    /** Returns the manifest that is in effect, or null if there is none. */
+    @Nullable Map<String, Object> manifest() {
+        return declared == null ? null : declared.manifest();
+    }
+
+    Map<?, ?> spec() {
+        return field(manifest(), "spec") instanceof Map<?, ?> spec ? spec : Map.of();
+    }
+
+    <T> Optional<T> live(Class<T> type) {
+        return Optional.ofNullable(live).filter(type::isInstance).map(type::cast);
     }
 
     /** Returns the cells of this object in the table of its kind, by column header. */
     Map<String, String> cells() {
         var cells = new LinkedHashMap<String, String>();
         cells.put("NAME", name);
-        var manifest = manifest();
-        var spec = child(manifest, "spec");
+        var spec = spec();
         switch (kind) {
             case "Node" -> {
-                cells.put("HEALTH", child(live, "health").text("state"));
-                cells.put("ROLES", live.list("roles"));
+                var node = live(StatusReply.Node.class);
+                cells.put(
+                        "HEALTH",
+                        text(node.map(StatusReply.Node::health).map(FabricStatus.Health::state)));
+                cells.put("ROLES", text(node.map(StatusReply.Node::roles)));
                 // A node without a site label forms its own site.
-                cells.put("SITE", live.text(live.text("site").isEmpty() ? "name" : "site"));
-                cells.put("POD CIDRS", live.list("podCidrs"));
-                cells.put("COMMUNITIES", live.list("communities"));
-                cells.put("FABRIC ADDRESS", live.text("fabricAddress"));
-                cells.put("ZONE", live.text("zone"));
-                cells.put("LAST SEEN", live.time("lastSeen"));
-                cells.put("PROBLEM", live.text("problem"));
+                cells.put(
+                        "SITE", text(node.map(each -> each.site().isEmpty() ? name : each.site())));
+                cells.put("POD CIDRS", text(node.map(StatusReply.Node::podCidrs)));
+                cells.put("COMMUNITIES", text(node.map(StatusReply.Node::communities)));
+                cells.put("FABRIC ADDRESS", text(node.map(StatusReply.Node::fabricAddress)));
+                cells.put("ZONE", text(node.map(StatusReply.Node::zone)));
+                cells.put("LAST SEEN", text(node.map(StatusReply.Node::lastSeen)));
+                cells.put("PROBLEM", text(node.map(StatusReply.Node::problem)));
             }
             case ObjectKindNames.TUNNEL -> {
-                cells.put("STATE", live.text("state"));
-                cells.put("SINCE", live.time("since"));
-                cells.put(
-                        "DETAIL",
-                        StatusCommand.detail(
-                                Json.fromTree(live.fields(), FabricStatus.Tunnel.class)));
-                cells.put("CAUSE", live.text("cause"));
+                var tunnel = live(FabricStatus.Tunnel.class).orElseThrow();
+                cells.put("STATE", text(tunnel.state()));
+                cells.put("SINCE", text(tunnel.since()));
+                cells.put("DETAIL", StatusCommand.detail(tunnel));
+                cells.put("CAUSE", text(tunnel.cause()));
             }
             case ObjectKindNames.ENROLLMENT -> {
-                cells.put("STATE", live.text("state"));
-                cells.put("ROLES", live.list("roles"));
-                cells.put("ADDRESS", live.text("fabricAddress"));
+                var node = live(NodeEnrollment.class).orElseThrow();
+                cells.put("STATE", text(node.state()));
+                cells.put("ROLES", text(node.roles()));
+                cells.put("ADDRESS", text(node.fabricAddress()));
                 // The year 9999 marks a certificate that never expires (RFC 5280, section 4.1.2.5).
                 cells.put(
                         "CERTIFICATE UNTIL",
-                        live.text("certificateUntil").startsWith("9999")
+                        String.valueOf(node.certificateUntil()).startsWith("9999")
                                 ? "no expiry"
-                                : live.time("certificateUntil"));
-                cells.put("RECORD KEY", "%.8s".formatted(live.text("recordKey")));
-                cells.put("IKE KEY", "%.8s".formatted(live.text("ikeKeySha256")));
+                                : text(node.certificateUntil()));
+                cells.put("RECORD KEY", "%.8s".formatted(node.recordKey()));
+                cells.put("IKE KEY", "%.8s".formatted(text(node.ikeKeySha256())));
             }
             case "Community" ->
-                    cells.put("MEMBERS", (declared == null ? live : spec).list("members"));
+                    cells.put("MEMBERS", text(declared == null ? members() : spec.get("members")));
             case "Service" -> {
-                cells.put("ADDRESSES", live.list("clusterIps"));
-                cells.put("PORTS", live.list("ports"));
-                cells.put("PODS", live.text("pods"));
+                var service = live(FabricStatus.Service.class);
+                cells.put("ADDRESSES", text(service.map(FabricStatus.Service::clusterIps)));
+                cells.put("PORTS", text(service.map(FabricStatus.Service::ports)));
+                cells.put("PODS", text(service.map(FabricStatus.Service::pods)));
             }
             case ObjectKindNames.SERVICE_IMPORT -> {
-                cells.put("TYPE", live.text("type"));
-                cells.put("ADDRESSES", live.list("ips"));
-                cells.put("PORTS", live.list("ports"));
-                cells.put("CLUSTERS", live.list("clusters"));
-                cells.put("CONFLICTS", live.list("conflicts"));
+                var service = live(ServiceImport.class);
+                cells.put("TYPE", text(service.map(ServiceImport::type)));
+                cells.put("ADDRESSES", text(service.map(ServiceImport::ips)));
+                cells.put("PORTS", text(service.map(ServiceImport::ports)));
+                cells.put("CLUSTERS", text(service.map(ServiceImport::clusters)));
+                cells.put("CONFLICTS", text(service.map(ServiceImport::conflicts)));
             }
             case "Pod" -> {
-                var node = live.text("node");
-                cells.put("NODE", node.isEmpty() ? spec.text("nodeName") : node);
-                cells.put("ADDRESSES", live.list("addresses"));
-                cells.put("LABELS", labels(child(child(manifest, "metadata"), "labels")));
+                var pod = live(PodsReply.Pod.class);
+                var node = text(pod.map(PodsReply.Pod::node));
+                cells.put("NODE", node.isEmpty() ? text(spec.get("nodeName")) : node);
+                cells.put("ADDRESSES", text(pod.map(PodsReply.Pod::addresses)));
+                cells.put("LABELS", text(field(field(manifest(), "metadata"), "labels")));
             }
             case "NetworkPolicy" -> {
-                var selector = child(spec, "podSelector");
-                var terms = new ArrayList<>(List.of(labels(child(selector, "matchLabels"))));
-                for (var term : selector.objects("matchExpressions")) {
+                var selector = spec.get("podSelector");
+                var terms = new ArrayList<>(List.of(text(field(selector, "matchLabels"))));
+                for (var term : items(field(selector, "matchExpressions"))) {
                     terms.add(
                             "%s %s (%s)"
                                     .formatted(
-                                            term.text("key"),
-                                            term.text("operator"),
-                                            term.list("values")));
+                                            text(field(term, "key")),
+                                            text(field(term, "operator")),
+                                            text(field(term, "values"))));
                 }
                 terms.remove("");
                 cells.put("POD SELECTOR", terms.isEmpty() ? "all pods" : String.join(",", terms));
-                var types = spec.list("policyTypes");
-                var byDefault = spec.objects("egress").isEmpty() ? "Ingress" : "Ingress,Egress";
-                cells.put(
-                        "TYPES",
-                        types.isEmpty() && !manifest.fields().isEmpty() ? byDefault : types);
+                var types = text(spec.get("policyTypes"));
+                var byDefault = items(spec.get("egress")).isEmpty() ? "Ingress" : "Ingress,Egress";
+                cells.put("TYPES", types.isEmpty() && manifest() != null ? byDefault : types);
             }
             case "Cluster" -> {
-                cells.put(
-                        "STATE",
-                        live.fields().isEmpty()
-                                ? ""
-                                : RemoteClusterTable.state(
-                                        Json.fromTree(live.fields(), RemoteClusterReport.class)));
-                cells.put("CIDRS", spec.list("cidrs"));
-                cells.put("SINCE", live.time("since"));
-                cells.put("PROBLEM", live.text("problem"));
+                var cluster = live(RemoteClusterReport.class);
+                cells.put("STATE", text(cluster.map(RemoteClusterTable::state)));
+                cells.put("CIDRS", text(spec.get("cidrs")));
+                cells.put("SINCE", text(cluster.map(RemoteClusterReport::since)));
+                cells.put("PROBLEM", text(cluster.map(RemoteClusterReport::problem)));
             }
             case "Fabric" -> {
-                cells.put("CLUSTER CIDRS", spec.list("clusterCIDRs"));
-                cells.put("SERVICE CIDRS", spec.list("serviceCIDRs"));
-                cells.put("POD POOLS", column(spec, "podPools", pool -> pool.text("cidr")));
-                cells.put("CLOUD CNI", spec.text("cloudCNI"));
-                cells.put("CONNECTORS", column(spec, "connectors", each -> each.text("node")));
-                cells.put(
-                        "PUBLIC ADDRESSES",
-                        column(spec, "connectors", each -> each.list("publicAddresses")));
+                cells.put("CLUSTER CIDRS", text(spec.get("clusterCIDRs")));
+                cells.put("SERVICE CIDRS", text(spec.get("serviceCIDRs")));
+                cells.put("POD POOLS", column(spec.get("podPools"), "cidr"));
+                cells.put("CLOUD CNI", text(spec.get("cloudCNI")));
+                cells.put("CONNECTORS", column(spec.get("connectors"), "node"));
+                cells.put("PUBLIC ADDRESSES", column(spec.get("connectors"), "publicAddresses"));
             }
             default -> {}
         }
@@ -166,37 +210,36 @@ record ListedObject(
         return cells;
     }
 
-    /** Returns the manifest that is in effect, which has no fields if there is none. */
-    JsonFieldReader manifest() {
-        var manifest = declared == null ? null : declared.manifest();
-        return manifest == null ? NONE : new JsonFieldReader(manifest);
+    /** Returns the current members if this is a Community. */
+    List<String> members() {
+        return live(FabricStatus.Community.class)
+                .map(FabricStatus.Community::members)
+                .orElse(List.of());
     }
 
-    /** Returns the fields that {@code get.schema.json} describes. */
-    Map<String, @Nullable Object> fields() {
-        var fields = new LinkedHashMap<String, @Nullable Object>();
-        fields.put("kind", kind);
-        fields.put("name", name);
-        fields.put("file", declared == null ? "" : declared.file());
-        fields.put("line", declared == null || declared.line() == 0 ? null : declared.line());
-        fields.put("status", declared == null ? "undeclared" : status());
-        fields.put("manifest", declared == null ? null : declared.manifest());
-        fields.put("live", live.fields().isEmpty() ? null : live.fields());
-        return fields;
+    /** Reads a field of a manifest, whose ignored parts may have any form. */
+    private static @Nullable Object field(@Nullable Object parent, String name) {
+        return parent instanceof Map<?, ?> fields ? fields.get(name) : null;
     }
 
-    static JsonFieldReader child(JsonFieldReader parent, String field) {
-        return Objects.requireNonNullElse(parent.object(field), NONE);
+    private static List<?> items(@Nullable Object value) {
+        return value instanceof List<?> items ? items : List.of();
     }
 
-    private static String column(
-            JsonFieldReader parent, String list, Function<JsonFieldReader, String> cell) {
-        return parent.objects(list).stream().map(cell).collect(Collectors.joining(","));
+    private static String column(@Nullable Object list, String name) {
+        return text(items(list).stream().map(each -> text(field(each, name))).toList());
     }
 
-    private static String labels(JsonFieldReader labels) {
-        return labels.fields().entrySet().stream()
-                .map(label -> label.getKey() + "=" + label.getValue())
-                .collect(Collectors.joining(","));
+    /** Formats a value for a cell. */
+    private static String text(@Nullable Object value) {
+        return switch (value) {
+            case null -> "";
+            case Optional<?> optional -> text(optional.orElse(null));
+            case Instant time -> Terminal.time(time);
+            case Map<?, ?> labels -> text(labels.entrySet());
+            case Collection<?> items ->
+                    items.stream().map(String::valueOf).collect(Collectors.joining(","));
+            default -> value.toString();
+        };
     }
 }

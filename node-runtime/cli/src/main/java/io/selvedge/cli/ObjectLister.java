@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.actors.audit.FabricStatus;
+import io.selvedge.api.StatusReply;
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.apply.ManifestObjectStatus;
 import io.selvedge.apply.ObjectKindNames;
@@ -9,42 +11,38 @@ import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.enrollment.NodeInventory;
+import io.selvedge.json.Json;
+import io.selvedge.model.Problem;
+import io.selvedge.node.diagnostics.PodsReply;
+import io.selvedge.node.diagnostics.RemoteClusterReport;
+import io.selvedge.node.diagnostics.ServiceImportsReply;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Instant;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Joins the objects of the desired state with their current state, which the local cloud node
  * reports. An instance sends each query at most once. Not thread-safe.
  */
 final class ObjectLister {
-    /** The field of the status response for each kind that has a current state there. */
-    private static final Map<String, String> STATUS_FIELDS =
-            Map.of(
-                    "Node", "nodes",
-                    "Tunnel", "tunnels",
-                    "Community", "communities",
-                    "Service", "services",
-                    "Cluster", "clusters");
-
-    static final String STATUS_QUERY = "GET /v1/status";
+    private static final String STATUS_QUERY = "GET /v1/status";
 
     private final LocalAuthorityPaths location;
-    private final Map<String, CompletableFuture<JsonFieldReader>> answers = new HashMap<>();
+    private final Map<String, CompletableFuture<?>> answers = new HashMap<>();
     private final Set<String> warnings = new LinkedHashSet<>();
 
     ObjectLister(LocalAuthorityPaths location) {
@@ -60,7 +58,7 @@ final class ObjectLister {
     List<ListedObject> declared() {
         warnAboutRejectedObjects();
         return ManifestObjectStatus.of(location).stream()
-                .map(each -> new ListedObject(each.kind(), each.name(), each, ListedObject.NONE))
+                .map(each -> new ListedObject(each.kind(), each.name(), each, null))
                 .toList();
     }
 
@@ -71,19 +69,19 @@ final class ObjectLister {
      */
     List<ListedObject> select(List<ObjectSelector> selectors) {
         // Read the manifests while the node prepares its responses.
-        for (var selector : selectors) {
-            var query = queryFor(selector.kind());
-            if (query != null) {
-                var _ = start(query);
-            }
-        }
+        var states = new HashMap<String, CompletableFuture<Map<String, Record>>>();
+        selectors.forEach(each -> states.computeIfAbsent(each.kind(), this::liveStates));
         var declared =
                 selectors.stream().allMatch(each -> each.kind().equals(ObjectKindNames.TUNNEL))
                         ? List.<ListedObject>of()
                         : declared();
         var selected = new LinkedHashMap<String, ListedObject>();
         for (var selector : selectors) {
-            var all = ofKind(selector.kind(), declared);
+            var all =
+                    ofKind(
+                            selector.kind(),
+                            declared,
+                            Objects.requireNonNull(states.get(selector.kind())));
             var found =
                     all.stream()
                             .filter(each -> selector.matches(each.kind(), each.name()))
@@ -98,41 +96,42 @@ final class ObjectLister {
 
     /** Returns all tunnels, or none if the node does not respond. */
     List<ListedObject> tunnels() {
-        return queryOrWarn(STATUS_QUERY).fields().isEmpty()
-                ? List.of()
-                : ofKind(ObjectKindNames.TUNNEL, List.of());
+        var live = awaitOrWarn(liveStates(ObjectKindNames.TUNNEL)).orElse(Map.of());
+        return merge(ObjectKindNames.TUNNEL, List.of(), live);
     }
 
-    private static Collection<ListedObject> merge(
-            String kind, List<ListedObject> declared, List<JsonFieldReader> live) {
+    /** Returns the authority's problems with the desired state. */
+    List<Problem> rejections() {
+        return queryOrWarn(STATUS_QUERY, StatusReply.class)
+                .map(StatusReply::problems)
+                .orElse(List.of());
+    }
+
+    private static List<ListedObject> merge(
+            String kind, List<ListedObject> declared, Map<String, Record> live) {
         var objects = new TreeMap<String, ListedObject>();
         declared.stream()
                 .filter(each -> each.kind().equals(kind))
                 .forEach(each -> objects.put(each.name(), each));
-        for (var state : live) {
-            var name =
-                    kind.equals(ObjectKindNames.TUNNEL)
-                            ? state.text("low") + ":" + state.text("high")
-                            : state.text("name");
-            var known = objects.get(name);
-            objects.put(
-                    name,
-                    new ListedObject(kind, name, known == null ? null : known.declared(), state));
-        }
-        return objects.values();
+        live.forEach((name, state) ->
+                objects.compute(
+                        name,
+                        (_, known) ->
+                                new ListedObject(
+                                        kind,
+                                        name,
+                                        known == null ? null : known.declared(),
+                                        state)));
+        return List.copyOf(objects.values());
     }
 
-    private List<ListedObject> ofKind(String kind, List<ListedObject> declared) {
-        if (kind.equals(ObjectKindNames.ENROLLMENT)) {
-            return enrollments();
-        }
-        var query = queryFor(kind);
-        var answer =
-                query == null
-                        ? ListedObject.NONE
-                        : kind.equals(ObjectKindNames.TUNNEL) ? query(query) : queryOrWarn(query);
-        var live = answer.objects(STATUS_FIELDS.getOrDefault(kind, ObjectKindNames.plural(kind)));
-        return List.copyOf(merge(kind, declared, live));
+    private List<ListedObject> ofKind(
+            String kind, List<ListedObject> declared, CompletableFuture<Map<String, Record>> live) {
+        return switch (kind) {
+            case ObjectKindNames.ENROLLMENT -> enrollments();
+            case ObjectKindNames.TUNNEL -> merge(kind, declared, await(live));
+            default -> merge(kind, declared, awaitOrWarn(live).orElse(Map.of()));
+        };
     }
 
     private List<ListedObject> enrollments() {
@@ -148,10 +147,37 @@ final class ObjectLister {
         }
     }
 
-    private static @Nullable String queryFor(String kind) {
-        return kind.equals("Pod") || kind.equals(ObjectKindNames.SERVICE_IMPORT)
-                ? "GET /v1/" + ObjectKindNames.plural(kind)
-                : STATUS_FIELDS.containsKey(kind) ? STATUS_QUERY : null;
+    /** Starts the query for the current states of the objects of a kind, by name. */
+    private CompletableFuture<Map<String, Record>> liveStates(String kind) {
+        return switch (kind) {
+            case "Node" -> fromStatus(StatusReply::nodes, StatusReply.Node::name);
+            case ObjectKindNames.TUNNEL ->
+                    fromStatus(StatusReply::tunnels, each -> each.low() + ":" + each.high());
+            case "Community" -> fromStatus(StatusReply::communities, FabricStatus.Community::name);
+            case "Service" -> fromStatus(StatusReply::services, FabricStatus.Service::name);
+            case "Cluster" -> fromStatus(StatusReply::clusters, RemoteClusterReport::name);
+            case "Pod" ->
+                    start("GET /v1/pods", PodsReply.class)
+                            .thenApply(reply -> byName(reply.pods(), PodsReply.Pod::name));
+            case ObjectKindNames.SERVICE_IMPORT ->
+                    start("GET /v1/serviceimports", ServiceImportsReply.class)
+                            .thenApply(reply ->
+                                    byName(
+                                            reply.serviceimports(),
+                                            ServiceImportsReply.ServiceImport::name));
+            default -> CompletableFuture.completedFuture(Map.of());
+        };
+    }
+
+    private <T extends Record> CompletableFuture<Map<String, Record>> fromStatus(
+            Function<StatusReply, List<T>> states, Function<T, String> name) {
+        return start(STATUS_QUERY, StatusReply.class)
+                .thenApply(reply -> byName(states.apply(reply), name));
+    }
+
+    private static <T extends Record> Map<String, Record> byName(
+            List<T> states, Function<T, String> name) {
+        return states.stream().collect(Collectors.toMap(name, each -> each, (_, last) -> last));
     }
 
     /**
@@ -159,39 +185,44 @@ final class ObjectLister {
      */
     private void warnAboutRejectedObjects() {
         if (location.directories().cluster() != null) {
-            queryOrWarn(STATUS_QUERY).problems().forEach(each -> warnings.add(each.toString()));
+            rejections().forEach(each -> warnings.add(each.toString()));
         }
     }
 
-    /** Returns the response to a request line, or adds a warning and returns no fields. */
-    JsonFieldReader queryOrWarn(String line) {
+    /** Returns the reply to a request line, or adds a warning and returns empty. */
+    <R> Optional<R> queryOrWarn(String line, Class<R> type) {
+        return awaitOrWarn(start(line, type));
+    }
+
+    private <R> Optional<R> awaitOrWarn(CompletableFuture<R> reply) {
         try {
-            return query(line);
+            return Optional.of(await(reply));
         } catch (CommandException failed) {
             if (failed.code() != ExitCode.NOT_FOUND) {
                 warnings.add("the current state is not shown: " + failed.getMessage());
             }
-            return ListedObject.NONE;
+            return Optional.empty();
         }
     }
 
-    private JsonFieldReader query(String line) {
+    private static <R> R await(CompletableFuture<R> reply) {
         try {
-            return start(line).join();
+            return reply.join();
         } catch (CompletionException failed) {
             var failure = CommandFailure.of(Objects.requireNonNull(failed.getCause()));
             throw new CommandException(failure.code(), failure.message(), failed);
         }
     }
 
-    private CompletableFuture<JsonFieldReader> start(String line) {
+    private <R> CompletableFuture<R> start(String line, Class<R> type) {
         return answers.computeIfAbsent(
-                line, _ -> CompletableFuture.supplyAsync(() -> request(line)));
+                        line, _ -> CompletableFuture.supplyAsync(() -> request(line, type)))
+                .thenApply(type::cast);
     }
 
-    private JsonFieldReader request(String line) {
+    private <R> R request(String line, Class<R> type) {
         try {
-            return new JsonFieldReader(NodeSocketClient.line(location.socket(), line));
+            return Json.fromTree(NodeSocketClient.line(location.socket(), line), type);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }

@@ -77,6 +77,8 @@ class GeneratedSchemasTest {
         "cli, cluster-token, cli.ClusterSetInviteCommand$Output",
         "cli, connectivity, cli.connectivity.ConnectivityReport$Output",
         "cli, console, console.ConsoleLink",
+        "cli, describe, cli.DescribeCommand$Output",
+        "cli, get, cli.GetCommand$Output",
         "cli, diff, cli.DiffOutput",
         "cli, migration, kube.setup.MigrationReport",
         "cli, clusters, cli.ClusterSetListCommand$Output"

@@ -295,7 +295,7 @@ class ManifestsCommandsTest {
                 .doesNotContain("published");
         assertThat(run("describe", "no/edge3", "-o", "json")).isZero();
         assertThat(out.toString()).doesNotContain("edge2", "no route");
-        assertThat(JsonSchemas.violations("get.schema.json", out.toString())).isEmpty();
+        assertThat(JsonSchemas.violations("describe.schema.json", out.toString())).isEmpty();
     }
 
     @ParameterizedTest
@@ -512,24 +512,25 @@ class ManifestsCommandsTest {
                             "kind":"node","happened":"2026-11-22T10:00:00Z","receivedAt":"2026-11-22T10:00:01Z","details":{}\
                             """);
         }
-        var down = Map.of("name", "edge1", "health", Map.of("state", "down", "cause", "no route"));
+        var time = "2026-11-22T10:00:00Z";
+        var health = Map.of("state", "down", "cause", "no route", "since", time);
+        var down = Map.of("name", "edge1", "since", time, "health", health);
         var body =
                 line.startsWith("GET /v1/status")
                         ? Map.of(
-                                "desired", desiredHash(),
-                                "problems", List.of(),
-                                "nodes", List.of(down),
+                                "at",
+                                time,
+                                "desired",
+                                desiredHash(),
+                                "problems",
+                                List.of(),
+                                "nodes",
+                                List.of(down),
                                 "tunnels",
-                                        List.of(
-                                                Map.of(
-                                                        "low",
-                                                        "edge1",
-                                                        "high",
-                                                        "edge2",
-                                                        "state",
-                                                        "lost",
-                                                        "since",
-                                                        "2026-11-22T10:00:00Z")))
+                                List.of(
+                                        Map.of(
+                                                "low", "edge1", "high", "edge2", "state", "lost",
+                                                "since", time)))
                         : Map.of(
                                 "nodes",
                                 Stream.of("cloud1", "edge1", "edge2", "edge3", "edge4")

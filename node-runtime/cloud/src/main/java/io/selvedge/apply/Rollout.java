@@ -2,14 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
+import io.selvedge.apply.RolloutObserver.DesiredStateStatus;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.intent.manifest.IntentHash;
-import io.selvedge.json.Json;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.Problem;
-import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.NodeCheckResult;
 import io.selvedge.paths.PathHealth;
 import java.io.IOException;
@@ -17,7 +15,6 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -136,10 +133,10 @@ public final class Rollout {
             throws IOException, InterruptedException {
         progress("waiting for the authority to accept the change");
         while (true) {
-            var status = ask(observer::status);
+            var status = ask(observer::status, new DesiredStateStatus("", List.of()));
             var newProblems = new ArrayList<>(status.problems());
             newProblems.removeIf(known::contains);
-            if (status.text("desired").equals(changeId)) {
+            if (status.desired().equals(changeId)) {
                 return newProblems.stream().map(Problem::toString).toList();
             }
             if (newProblems.stream().anyMatch(proposal::isCauseOf)) {
@@ -171,10 +168,7 @@ public final class Rollout {
             throws IOException, InterruptedException {
         int goodPolls = 0;
         while (!affected.isEmpty()) {
-            var lagging =
-                    lagging(
-                            affected,
-                            Json.fromTree(ask(observer::checks).fields(), FabricHealth.class));
+            var lagging = lagging(affected, ask(() -> observer.checks().nodes(), List.of()));
             goodPolls = lagging.isEmpty() ? goodPolls + 1 : 0;
             if (goodPolls == REQUIRED_GOOD_POLLS) {
                 pendingNodes.update(affected, Set.of());
@@ -201,10 +195,10 @@ public final class Rollout {
 
     /** Returns the affected nodes that are out of date or unhealthy, each with the reason. */
     private static SortedMap<String, String> lagging(
-            SortedSet<String> affected, FabricHealth checks) {
+            SortedSet<String> affected, List<NodeCheckResult> checks) {
         var lagging = new TreeMap<String, String>();
         affected.forEach(node -> lagging.put(node, "no status reported"));
-        for (var node : checks.nodes()) {
+        for (var node : checks) {
             lagging.computeIfPresent(node.node(), (_, _) -> pendingReason(node));
         }
         return lagging;
@@ -235,19 +229,19 @@ public final class Rollout {
     }
 
     /** A query to the cloud node. */
-    private interface CloudNodeQuery {
-        JsonFieldReader ask() throws IOException;
+    private interface CloudNodeQuery<R> {
+        R ask() throws IOException;
     }
 
     /**
-     * Queries the cloud node, and returns an empty response if the query fails. The caller then
+     * Queries the cloud node, and returns the fallback if the query fails. The caller then
      * continues to poll, because the node may only be busy applying the change.
      */
-    private static JsonFieldReader ask(CloudNodeQuery query) {
+    private static <R> R ask(CloudNodeQuery<R> query, R fallback) {
         try {
             return query.ask();
         } catch (IOException | CommandException unreachable) {
-            return new JsonFieldReader(Map.of());
+            return fallback;
         }
     }
 

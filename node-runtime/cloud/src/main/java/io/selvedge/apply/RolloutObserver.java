@@ -3,32 +3,40 @@
 package io.selvedge.apply;
 
 import io.selvedge.cli.node.NodeSocketClient;
-import io.selvedge.cli.support.JsonFieldReader;
+import io.selvedge.json.Json;
+import io.selvedge.model.Problem;
+import io.selvedge.node.diagnostics.FabricHealth;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 
 /** Reports the progress of a rollout, as seen by the cloud node that reads the manifests. */
 public interface RolloutObserver {
     /**
-     * Returns the response of {@code /v1/status}, which includes the ID of the desired state and
-     * its problems.
+     * The part of {@code /v1/status} that a rollout needs.
+     *
+     * @param desired the hash of the desired state that the authority has accepted
      */
-    JsonFieldReader status() throws IOException;
+    record DesiredStateStatus(String desired, List<Problem> problems) {}
+
+    DesiredStateStatus status() throws IOException;
 
     /** Returns the health of all nodes, as reported by the {@code checks} query. */
-    JsonFieldReader checks() throws IOException;
+    FabricHealth checks() throws IOException;
 
     /** Returns an observer that queries a cloud node through its Unix socket. */
     static RolloutObserver on(Path socket) {
         return new RolloutObserver() {
             @Override
-            public JsonFieldReader status() throws IOException {
-                return new JsonFieldReader(NodeSocketClient.line(socket, "GET /v1/status"));
+            public DesiredStateStatus status() throws IOException {
+                return Json.fromTree(
+                        NodeSocketClient.line(socket, "GET /v1/status"), DesiredStateStatus.class);
             }
 
             @Override
-            public JsonFieldReader checks() throws IOException {
-                return new JsonFieldReader(NodeSocketClient.line(socket, "GET /v1/checks"));
+            public FabricHealth checks() throws IOException {
+                return Json.fromTree(
+                        NodeSocketClient.line(socket, "GET /v1/checks"), FabricHealth.class);
             }
         };
     }

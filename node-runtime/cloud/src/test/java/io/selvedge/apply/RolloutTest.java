@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.cli.support.JsonFieldReader;
 import io.selvedge.intent.manifest.IntentHash;
 import io.selvedge.json.Json;
 import io.selvedge.model.Problem;
+import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.NodeCheckResult;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -276,13 +276,13 @@ class RolloutTest {
         var observer =
                 new RolloutObserver() {
                     @Override
-                    public JsonFieldReader status() {
-                        return new JsonFieldReader(next(statuses));
+                    public DesiredStateStatus status() {
+                        return Json.fromTree(next(statuses), DesiredStateStatus.class);
                     }
 
                     @Override
-                    public JsonFieldReader checks() {
-                        return new JsonFieldReader(Map.of("nodes", next(checks)));
+                    public FabricHealth checks() {
+                        return Json.fromTree(Map.of("nodes", next(checks)), FabricHealth.class);
                     }
                 };
         return new Rollout(
