@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
-import io.selvedge.model.RemoteCidrLimits;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RemoteClusterRoutes.Route;
 import io.selvedge.model.RemoteClusterRoutes.State;
 import io.selvedge.model.Subject;
@@ -120,16 +120,14 @@ public record RemoteClusterStatus(
     }
 
     /** Describes an entry of {@link ClusterSetView#problems}, and adds its fix. */
-    static RemoteClusterStatus untrusted(ClusterSetView set, String name, String problem) {
+    static RemoteClusterStatus untrusted(ClusterSetView set, String name, Problem problem) {
         boolean own = name.equals(set.self());
         var membership =
-                own
-                        ? Membership.REJECTED
-                        : switch (problem) {
-                            case ClusterSetView.LEFT -> Membership.LEFT;
-                            case ClusterSetView.REMOVED -> Membership.REMOVED;
-                            default -> Membership.REJECTED;
-                        };
+                !own && problem.equals(ClusterSetView.LEFT)
+                        ? Membership.LEFT
+                        : !own && problem.equals(ClusterSetView.REMOVED)
+                                ? Membership.REMOVED
+                                : Membership.REJECTED;
         String fix;
         if (own && set.isHost()) {
             fix = "check that the authority is running, and run 'selvedge cluster list'";
@@ -139,14 +137,13 @@ public record RemoteClusterStatus(
                             .formatted(set.host());
         } else if (membership == Membership.REJECTED) {
             fix =
-                    RemoteCidrLimits.fix(
-                            problem,
-                            "run 'selvedge cluster remove %s' on host %s, and let the cluster join with pod CIDRs that overlap no other cluster"
-                                    .formatted(name, set.host()));
+                    "run 'selvedge cluster remove %s' on host %s, and let the cluster join with pod CIDRs that overlap no other cluster"
+                            .formatted(name, set.host());
         } else {
             fix = inviteFix(set.host(), name);
         }
-        return new RemoteClusterStatus(name, membership, null, null, problem + "; " + fix);
+        return new RemoteClusterStatus(
+                name, membership, null, null, problem.withDefaultFix(fix).toString());
     }
 
     static String inviteFix(String host, String name) {

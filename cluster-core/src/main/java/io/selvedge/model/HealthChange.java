@@ -13,7 +13,7 @@ public record HealthChange(Level level, long ageMillis, String cause) {
 
     public static final long MAX_AGE_MILLIS = 3_600_000;
 
-    private static final int MAX_CAUSE_LENGTH = 230;
+    public static final int MAX_CAUSE_LENGTH = 230;
 
     /** The health values that {@code selvedge doctor} shows. */
     public enum Level {
@@ -30,28 +30,11 @@ public record HealthChange(Level level, long ageMillis, String cause) {
 
     public HealthChange {
         ageMillis = Math.clamp(ageMillis, 0, MAX_AGE_MILLIS);
-        cause = shorten(cause, MAX_CAUSE_LENGTH);
+        cause = TextTruncator.toLine(cause, MAX_CAUSE_LENGTH);
     }
 
     /** Returns the change as a repetition of the current health. */
     public HealthChange repeated() {
         return new HealthChange(level, 0, level == Level.HEALTHY ? "no problem is known" : cause);
-    }
-
-    /**
-     * Shortens a message to one line of the given length. Whole clauses are removed where possible,
-     * because the last clause is often a command, which must not be shown incomplete.
-     */
-    public static String shorten(String message, int maxLength) {
-        var line = message.strip().replaceAll("\\s*\\R\\s*", " ");
-        if (line.length() <= maxLength) {
-            return line;
-        }
-        int clause = line.lastIndexOf("; ", maxLength);
-        if (clause > 0) {
-            return line.substring(0, clause);
-        }
-        int end = maxLength - (Character.isHighSurrogate(line.charAt(maxLength - 2)) ? 2 : 1);
-        return line.substring(0, end) + "…";
     }
 }

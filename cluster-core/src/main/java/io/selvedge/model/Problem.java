@@ -97,6 +97,20 @@ public record Problem(String code, Severity severity, String subject, String mes
         return withMessage(prefix + message);
     }
 
+    /** Returns this problem with the given fix if it has none of its own. */
+    public Problem withDefaultFix(String defaultFix) {
+        return fix.isEmpty() ? new Problem(code, severity, subject, message, defaultFix) : this;
+    }
+
+    /**
+     * Returns the message and the fix as one line of at most the given length. A fix that does not
+     * fit is omitted, because it often contains a command, which must not be shown incomplete.
+     */
+    public String toLine(int maxLength) {
+        return TextTruncator.toLine(
+                toString().length() <= maxLength ? toString() : message, maxLength);
+    }
+
     @Override
     public int compareTo(Problem other) {
         return ORDER.compare(this, other);

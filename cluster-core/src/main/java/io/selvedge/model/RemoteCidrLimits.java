@@ -101,27 +101,26 @@ public final class RemoteCidrLimits {
         return range != null && range.contains(prefix);
     }
 
-    /** Returns the reason why another cluster may not have these pod CIDRs, or null if it may. */
-    public @Nullable String violation(String other, Collection<Cidr> podCidrs) {
+    /**
+     * Returns the reason why another cluster may not have these pod CIDRs, or null if it may. The
+     * problem has a fix only if a setting can allow the CIDR.
+     */
+    public @Nullable Problem violation(String other, Collection<Cidr> podCidrs) {
         for (var cidr : podCidrs) {
             var used = cidr.overlapIn(local);
             if (used != null) {
-                return "pod CIDR %s of cluster %s overlaps %s, which cluster %s uses itself"
-                        .formatted(cidr, other, used, cluster);
+                return Problem.error(
+                        "pod CIDR %s of cluster %s overlaps %s, which cluster %s uses itself"
+                                .formatted(cidr, other, used, cluster));
             }
             if (!isAllowed(cidr)) {
-                return "pod CIDR %s of cluster %s is outside %s of Fabric %s (by default, the private ranges)"
-                        .formatted(cidr, other, FIELD, cluster);
+                return Problem.error(
+                        "pod CIDR %s of cluster %s is outside %s of Fabric %s (by default, the private ranges)"
+                                .formatted(cidr, other, FIELD, cluster),
+                        "to allow the CIDR, list it in that field (Helm: cluster.remoteCIDRs) together with the ranges of the other clusters");
             }
         }
         return null;
-    }
-
-    /** Returns the fix for a {@link #violation}, or {@code otherwise} if no setting can fix it. */
-    public static String fix(String violation, String otherwise) {
-        return violation.contains(FIELD)
-                ? "to allow the CIDR, list it in that field (Helm: cluster.remoteCIDRs) together with the ranges of the other clusters"
-                : otherwise;
     }
 
     private static List<Cidr> parse(String... cidrs) {

@@ -50,12 +50,7 @@ public record ReportCause(String rule, List<String> records, boolean preexisting
      * longer.
      */
     public static String truncate(String text) {
-        if (text.length() <= TEXT_MAX) {
-            return text;
-        }
-        int end = TEXT_MAX - 1;
-        return text.substring(0, Character.isHighSurrogate(text.charAt(end - 1)) ? end - 1 : end)
-                + "…";
+        return TextTruncator.truncate(text, TEXT_MAX);
     }
 
     private static void check(String text) {

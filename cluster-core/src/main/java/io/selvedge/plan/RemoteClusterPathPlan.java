@@ -4,6 +4,7 @@ package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.IpsecResource.Connection;
@@ -39,7 +40,7 @@ public record RemoteClusterPathPlan(
         SortedMap<String, RemoteCluster> clusters,
         List<Subject> ownConnectors,
         List<IpAddress> sources,
-        SortedMap<String, String> problems,
+        SortedMap<String, Problem> problems,
         SortedMap<Subject, PeerPlan> edges,
         SortedMap<Subject, String> relayedEdges) {
 

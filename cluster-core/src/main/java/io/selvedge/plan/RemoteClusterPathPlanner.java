@@ -8,6 +8,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.MemberClusterProfile.Connector;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.IpsecResource.Connection;
@@ -87,7 +88,7 @@ final class RemoteClusterPathPlanner {
         var home = set.own();
         boolean connector = in.own().isConnector();
         var clusters = new TreeMap<String, RemoteCluster>();
-        var problems = connector ? set.problems() : new TreeMap<String, String>();
+        var problems = connector ? set.problems() : new TreeMap<String, Problem>();
         var communities = home == null ? List.<String>of() : communities(in.own(), home);
         if (home == null || (!connector && communities.isEmpty())) {
             return new RemoteClusterPathPlan(

@@ -9,7 +9,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +33,6 @@ public final class HealthDebouncer {
     static final long STARTUP_TIMEOUT_MILLIS = 120_000;
 
     private static final TokenBucketRate RATE = new TokenBucketRate(1, 120, 16);
-    private static final Pattern NUMBER = Pattern.compile("\\d+");
 
     private final TokenBucket reports = new TokenBucket(RATE, Instant.EPOCH);
     private boolean starting = true;
@@ -59,26 +57,23 @@ public final class HealthDebouncer {
      * The health at one moment.
      *
      * @param cause the diagnosed cause, or null if the health is good or the cause is not known yet
+     * @param causeKey a value that is equal for two observations of the same cause, even if a
+     *     counter in the text differs
      * @param connecting whether the peer may merely not have started yet, which is normal at
      *     startup
      */
     public record Observation(
-            HealthChange.Level level, @Nullable String cause, boolean connecting) {
+            HealthChange.Level level, @Nullable String cause, Object causeKey, boolean connecting) {
         public static final Observation HEALTHY =
-                new Observation(HealthChange.Level.HEALTHY, null, false);
+                new Observation(HealthChange.Level.HEALTHY, null, "", false);
 
         boolean isHealthy() {
             return level == HealthChange.Level.HEALTHY;
         }
 
-        /** Returns whether two observations are equal apart from counters in their causes. */
+        /** Returns whether two observations are of the same level and cause. */
         boolean resembles(Observation other) {
-            return equals(other)
-                    || (level == other.level && withoutNumbers().equals(other.withoutNumbers()));
-        }
-
-        private String withoutNumbers() {
-            return cause == null ? "" : NUMBER.matcher(cause).replaceAll("");
+            return level == other.level && causeKey.equals(other.causeKey);
         }
     }
 

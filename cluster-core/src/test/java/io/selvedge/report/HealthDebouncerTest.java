@@ -12,9 +12,9 @@ import org.junit.jupiter.api.Test;
 class HealthDebouncerTest {
     private static final HealthDebouncer.Observation HEALTHY = HealthDebouncer.Observation.HEALTHY;
     private static final HealthDebouncer.Observation UNDIAGNOSED =
-            new HealthDebouncer.Observation(HealthChange.Level.DOWN, null, true);
+            new HealthDebouncer.Observation(HealthChange.Level.DOWN, null, "", true);
     private static final HealthDebouncer.Observation FIREWALL =
-            new HealthDebouncer.Observation(HealthChange.Level.DOWN, "dropped", false);
+            new HealthDebouncer.Observation(HealthChange.Level.DOWN, "dropped", "firewall", false);
 
     private final HealthDebouncer debouncer = new HealthDebouncer(true);
     private long second;
@@ -79,7 +79,7 @@ class HealthDebouncerTest {
             reports.addAll(
                     observe(
                             new HealthDebouncer.Observation(
-                                    HealthChange.Level.DEGRADED, lost + " lost", true),
+                                    HealthChange.Level.DEGRADED, lost + " lost", "loss", true),
                             10));
         }
         assertThat(reports).containsExactly("20 degraded 3 lost");

@@ -170,7 +170,7 @@ public final class RemoteClusterPathSelector {
                                             name,
                                             NEVER_REACHED,
                                             null,
-                                            problem,
+                                            problem.message(),
                                             List.of(),
                                             List.of())));
             if (report != null || !ownRoutes.isEmpty()) {

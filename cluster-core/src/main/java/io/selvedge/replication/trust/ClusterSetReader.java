@@ -8,6 +8,7 @@ import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.model.Scope;
@@ -18,6 +19,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -39,7 +41,7 @@ final class ClusterSetReader {
     private final RemoteCidrLimits limits;
     private final SortedMap<String, TrustedMemberCluster> clusters = new TreeMap<>();
     private final SortedSet<Cidr> remoteCidrs = new TreeSet<>();
-    private final SortedMap<String, String> problems = new TreeMap<>();
+    private final SortedMap<String, Problem> problems = new TreeMap<>();
     private final Map<String, ClusterSetAdmission> admitted = new TreeMap<>();
     private final Map<String, TrustedAuthorities> authorities = new TreeMap<>();
 
@@ -105,7 +107,9 @@ final class ClusterSetReader {
         if (own == null || !own.admission().root().equals(root)) {
             clusters.clear();
             problems.putIfAbsent(
-                    self, "host %s has not admitted this cluster".formatted(membership.host()));
+                    self,
+                    Problem.error(
+                            "host %s has not admitted this cluster".formatted(membership.host())));
         }
         return new ClusterSetView(
                 self, membership.host(), clusters, Cidr.merged(remoteCidrs), problems);
@@ -154,8 +158,10 @@ final class ClusterSetReader {
             if (names.size() == ClusterSetAdmission.MAX_CLUSTERS && !names.contains(name)) {
                 problems.put(
                         name,
-                        "host %s has published %d admissions, but nodes process only %d"
-                                .formatted(membership.host(), byName.size(), names.size()));
+                        Problem.error(
+                                "host %s has published %d admissions, but nodes process only %d"
+                                        .formatted(
+                                                membership.host(), byName.size(), names.size())));
                 break;
             }
             names.add(name);
@@ -268,25 +274,28 @@ final class ClusterSetReader {
      * Returns the reason why an address of a cluster would have two meanings here, or null. The
      * host assigns no such prefixes unless it is compromised.
      */
-    private @Nullable String translationConflict(ClusterSetAdmission published, boolean remote) {
+    private @Nullable Problem translationConflict(ClusterSetAdmission published, boolean remote) {
         for (var cidr : published.podCidrs()) {
             for (var alias : rejectedAliases.entrySet()) {
                 if (alias.getValue().overlaps(cidr)) {
-                    return "%s; the host assigned that CIDR as the alias of %s"
-                            .formatted(
-                                    limits.violation(published.name(), List.of(alias.getKey())),
-                                    alias.getValue());
+                    var violation =
+                            Objects.requireNonNull(
+                                    limits.violation(published.name(), List.of(alias.getKey())));
+                    return violation.withMessage(
+                            "%s; the host assigned that CIDR as the alias of %s"
+                                    .formatted(violation.message(), alias.getValue()));
                 }
             }
             var pair = translation.conflictWith(cidr, remote);
             if (pair != null) {
-                return "pod CIDR %s of cluster %s conflicts with the translation between %s and %s in cluster %s"
-                        .formatted(
-                                cidr,
-                                published.name(),
-                                pair.local(),
-                                pair.exposed(),
-                                settings.cluster());
+                return Problem.error(
+                        "pod CIDR %s of cluster %s conflicts with the translation between %s and %s in cluster %s"
+                                .formatted(
+                                        cidr,
+                                        published.name(),
+                                        pair.local(),
+                                        pair.exposed(),
+                                        settings.cluster()));
             }
         }
         return null;
@@ -302,16 +311,20 @@ final class ClusterSetReader {
      * The host rejects overlaps, but a compromised host must not make routes ambiguous or this
      * check slow.
      */
-    private @Nullable String conflictWithAdmitted(ClusterSetAdmission admission) {
+    private @Nullable Problem conflictWithAdmitted(ClusterSetAdmission admission) {
         if (admission.podCidrs().size() > ClusterSetAdmission.MAX_POD_CIDRS) {
-            return "the cluster has %d pod CIDRs, but the limit is %d"
-                    .formatted(admission.podCidrs().size(), ClusterSetAdmission.MAX_POD_CIDRS);
+            return Problem.error(
+                    "the cluster has %d pod CIDRs, but the limit is %d"
+                            .formatted(
+                                    admission.podCidrs().size(),
+                                    ClusterSetAdmission.MAX_POD_CIDRS));
         }
         for (var cidr : claimedCidrs(admission)) {
             var other = cidr.overlapIn(owners.navigableKeySet());
             if (other != null) {
-                return "the cluster's CIDRs overlap those of cluster %s in %s"
-                        .formatted(owners.get(other), cidr.contains(other) ? other : cidr);
+                return Problem.error(
+                        "the cluster's CIDRs overlap those of cluster %s in %s"
+                                .formatted(owners.get(other), cidr.contains(other) ? other : cidr));
             }
         }
         return null;

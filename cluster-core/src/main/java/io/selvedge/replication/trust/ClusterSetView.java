@@ -4,6 +4,7 @@ package io.selvedge.replication.trust;
 
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Problem;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -38,16 +39,18 @@ public record ClusterSetView(
         String host,
         SortedMap<String, TrustedMemberCluster> clusters,
         SortedSet<Cidr> remoteCidrs,
-        SortedMap<String, String> problems) {
+        SortedMap<String, Problem> problems) {
 
     public static final ClusterSetView NONE =
             new ClusterSetView("", "", new TreeMap<>(), new TreeSet<>(), new TreeMap<>());
 
     /** The entry in {@link #problems} for a cluster that has announced that it left. */
-    public static final String LEFT = "the cluster has left the cluster set";
+    public static final Problem LEFT =
+            Problem.error("the cluster has left the cluster set").withCode("left");
 
     /** The entry in {@link #problems} for a cluster whose membership the host has ended. */
-    public static final String REMOVED = "the host has removed the cluster";
+    public static final Problem REMOVED =
+            Problem.error("the host has removed the cluster").withCode("removed");
 
     /**
      * The advice for a member that cannot reach its host, because it may have missed its removal.

@@ -207,7 +207,7 @@ class ClusterSetGossipTest {
         network.run(8);
 
         assertThat(network.edge(SUZHOU).clusterSet().problems())
-                .containsEntry("suzhou", "the host has removed the cluster");
+                .containsEntry("suzhou", ClusterSetView.REMOVED);
         assertThat(network.connector(SUZHOU).controlAddress).isNull();
         assertThat(network.connector(SUZHOU).sharedScopes())
                 .containsExactlyInAnyOrder("clusterset", "cluster:beijing", "cluster:suzhou");
@@ -240,8 +240,7 @@ class ClusterSetGossipTest {
                         network.connector(HOST),
                         network.connector(SHANGHAI),
                         network.edge(SHANGHAI))) {
-            assertThat(node.clusterSet().problems())
-                    .containsEntry("suzhou", "the cluster has left the cluster set");
+            assertThat(node.clusterSet().problems()).containsEntry("suzhou", ClusterSetView.LEFT);
             assertThat(node.sharedScopes()).doesNotContain("exports:suzhou");
         }
         assertThat(network.connector(SUZHOU).planned).isEqualTo(ClusterSetView.NONE);

@@ -107,7 +107,9 @@ class ClusterSetViewTest {
         for (var alias : List.of("10.96.0.0/16", "8.8.0.0/16")) {
             translate(alias);
 
-            assertThat(view().problems().get("suzhou")).contains(alias, "as the alias of");
+            assertThat(view().problems().get("suzhou"))
+                    .asString()
+                    .contains(alias, "as the alias of");
             assertThat(view().translation().aliases()).isEmpty();
             assertThat(view().remoteCidrs()).noneMatch(Cidr.parse(alias)::overlaps);
         }
@@ -121,7 +123,9 @@ class ClusterSetViewTest {
             store(BEIJING.admit(changed(SUZHOU.admission("all"), Cidr.parse(pods), false), 3));
 
             assertThat(view().clusters()).containsOnlyKeys("beijing", "shanghai");
-            assertThat(view().problems().get("suzhou")).contains("conflicts with the translation");
+            assertThat(view().problems().get("suzhou"))
+                    .asString()
+                    .contains("conflicts with the translation");
         }
     }
 
@@ -196,7 +200,7 @@ class ClusterSetViewTest {
         store(BEIJING.admit(changed(SHANGHAI.admission("all"), SHANGHAI.podCidr(), true), 2));
         assertThat(view().clusters()).isEmpty();
         assertThat(view().remoteCidrs()).contains(BEIJING.podCidr());
-        assertThat(view().problems()).containsEntry("shanghai", "the host has removed the cluster");
+        assertThat(view().problems()).containsEntry("shanghai", ClusterSetView.REMOVED);
     }
 
     @Test
@@ -206,7 +210,7 @@ class ClusterSetViewTest {
                         changed(SUZHOU.admission("all"), Cidr.parse("10.96.4.0/24"), false), 2));
         assertThat(view().clusters()).containsOnlyKeys("beijing", "shanghai");
         assertThat(view().remoteCidrs()).containsExactly(BEIJING.podCidr());
-        assertThat(view().problems().get("suzhou")).contains("shanghai", "10.96.4.0/24");
+        assertThat(view().problems().get("suzhou")).asString().contains("shanghai", "10.96.4.0/24");
     }
 
     @Test
@@ -245,7 +249,9 @@ class ClusterSetViewTest {
                     BEIJING.admit(
                             changed(SUZHOU.admission("all"), Cidr.parse(cidr), false), version++));
             assertOnlySuzhouIsIgnored();
-            assertThat(view().problems().get("suzhou")).contains(cidr, "spec.remoteCIDRs");
+            assertThat(view().problems().get("suzhou"))
+                    .asString()
+                    .contains(cidr, "spec.remoteCIDRs");
 
             store(
                     BEIJING.admit(
@@ -261,7 +267,9 @@ class ClusterSetViewTest {
 
         storeMembership(3, List.of(Cidr.parse("0.0.0.0/0")), List.of(SUZHOU.pods(9)));
         assertOnlySuzhouIsIgnored();
-        assertThat(view().problems().get("suzhou")).contains("10.102.9.0/24", "uses itself");
+        assertThat(view().problems().get("suzhou"))
+                .asString()
+                .contains("10.102.9.0/24", "uses itself");
 
         store(BEIJING.admit(changed(SUZHOU.admission("all"), Cidr.parse("11.0.0.0/8"), false), 2));
         assertThat(view().problems()).isEmpty();
@@ -315,6 +323,7 @@ class ClusterSetViewTest {
         assertThat(view.clusters()).containsOnlyKeys("a0000", "beijing", "shanghai");
         assertThat(view.remoteCidrs()).hasSize(1_023);
         assertThat(view.problems().get("a1022"))
+                .asString()
                 .contains("1033 admissions, but nodes process only 1024");
     }
 
@@ -411,7 +420,7 @@ class ClusterSetViewTest {
             assertThat(view().clusters().containsKey("suzhou")).isEqualTo(count <= 16);
         }
         assertThat(view().remoteCidrs()).containsAll(pods);
-        assertThat(view().problems().get("suzhou")).contains("17 pod CIDRs");
+        assertThat(view().problems().get("suzhou")).asString().contains("17 pod CIDRs");
     }
 
     @Test

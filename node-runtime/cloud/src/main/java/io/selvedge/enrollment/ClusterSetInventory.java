@@ -106,7 +106,7 @@ public final class ClusterSetInventory {
                                     ? "host %s has removed this cluster; join again with a new token, or run 'selvedge cluster leave'"
                                             .formatted(host.name())
                                     : failure)
-                    : entry(self, Stage.PENDING, null, problem);
+                    : entry(self, Stage.PENDING, null, problem.message());
         }
         if (!state.activeMembers().isEmpty()) {
             return entry(self, Stage.JOINED, null, failure);
@@ -129,8 +129,9 @@ public final class ClusterSetInventory {
         if (clusterSet.clusters().containsKey(name)) {
             return entry(name, Stage.JOINED, null, "");
         }
+        var problem = clusterSet.problems().get(name);
         return name.equals(host)
-                ? entry(name, Stage.PENDING, null, clusterSet.problems().getOrDefault(name, ""))
+                ? entry(name, Stage.PENDING, null, problem == null ? "" : problem.message())
                 : entry(
                         name,
                         Stage.DECLARED,
@@ -147,7 +148,7 @@ public final class ClusterSetInventory {
         if (member != null && !member.removed()) {
             return view.clusterSet().clusters().containsKey(name)
                     ? entry(name, Stage.JOINED, expiry, rejection)
-                    : entry(name, Stage.PENDING, expiry, problem == null ? "" : problem);
+                    : entry(name, Stage.PENDING, expiry, problem == null ? "" : problem.message());
         }
         if (!rejection.isEmpty()) {
             return entry(name, Stage.FAILED, expiry, rejection);

@@ -154,11 +154,11 @@ final class ClusterSetChecker {
                         ClusterSetProblem.of(
                                 "Cluster",
                                 name,
-                                "spec.cidrs is not in effect, because " + overlap,
-                                RemoteCidrLimits.fix(
-                                        overlap,
-                                        "use ranges that do not overlap, or let the cluster join again with %s set to true"
-                                                .formatted(AddressTranslation.FIELD))));
+                                "spec.cidrs is not in effect, because " + overlap.message(),
+                                overlap.withDefaultFix(
+                                                "use ranges that do not overlap, or let the cluster join again with %s set to true"
+                                                        .formatted(AddressTranslation.FIELD))
+                                        .fix()));
             }
         }
     }
@@ -272,10 +272,10 @@ final class ClusterSetChecker {
                         problems.add(
                                 ClusterSetProblem.ofFabric(
                                         "cluster %s is not connected: %s"
-                                                .formatted(cluster, problem),
-                                        RemoteCidrLimits.fix(
-                                                problem,
-                                                "run 'selvedge cluster list' on the host")));
+                                                .formatted(cluster, problem.message()),
+                                        problem.withDefaultFix(
+                                                        "run 'selvedge cluster list' on the host")
+                                                .fix()));
                     }
                 });
     }

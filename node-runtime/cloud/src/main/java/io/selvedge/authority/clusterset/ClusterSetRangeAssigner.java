@@ -135,7 +135,7 @@ public final class ClusterSetRangeAssigner {
         }
         return violation == null
                 ? new Assigned(ranges)
-                : new Rejected(violation, RemoteCidrLimits.fix(violation, fix));
+                : new Rejected(violation.message(), violation.withDefaultFix(fix).fix());
     }
 
     private List<String> overlaps(MemberClusterRanges ranges) {

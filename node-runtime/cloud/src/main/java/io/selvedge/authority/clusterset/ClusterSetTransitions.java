@@ -5,6 +5,7 @@ package io.selvedge.authority.clusterset;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.trust.ClusterSetView;
@@ -93,14 +94,16 @@ public final class ClusterSetTransitions {
     }
 
     /** Returns the reasons why the host cannot admit a member with these ranges. */
-    static List<String> conflicts(
+    static List<Problem> conflicts(
             ClusterSetState state,
             MemberClusterRanges ranges,
             MemberClusterRanges own,
             RemoteCidrLimits limits) {
         var overlaps = state.overlaps(ranges, own);
         var violation = limits.violation(ranges.name(), ranges.podCidrs());
-        return overlaps.isEmpty() && violation != null ? List.of(violation) : overlaps;
+        return overlaps.isEmpty() && violation != null
+                ? List.of(violation)
+                : overlaps.stream().map(Problem::error).toList();
     }
 
     /**

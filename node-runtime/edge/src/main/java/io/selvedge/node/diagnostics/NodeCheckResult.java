@@ -5,8 +5,8 @@ package io.selvedge.node.diagnostics;
 import static io.selvedge.model.EnumNames.lower;
 
 import io.selvedge.explain.NodeConfigDigest;
-import io.selvedge.model.HealthChange;
 import io.selvedge.model.Problem;
+import io.selvedge.model.TextTruncator;
 import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.status.LocalNodeHealth.Reason;
 import io.selvedge.node.status.StatusRegistry;
@@ -64,7 +64,7 @@ public record NodeCheckResult(
     private static final int MAX_CAUSE_LENGTH = 240;
 
     public NodeCheckResult {
-        cause = HealthChange.shorten(cause, MAX_CAUSE_LENGTH);
+        cause = TextTruncator.toLine(cause, MAX_CAUSE_LENGTH);
         unresponsive = List.copyOf(unresponsive);
         problems =
                 Stream.concat(

@@ -3,6 +3,7 @@
 package io.selvedge.node.health;
 
 import io.selvedge.model.HealthChange;
+import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.LocalNodeHealth;
@@ -65,10 +66,14 @@ final class HealthChangeDetector {
             return HealthDebouncer.Observation.HEALTHY;
         }
         var fault = health.fault();
+        if (fault == null || fault.equals(PeerHealth.Fault.DIAGNOSING)) {
+            return new HealthDebouncer.Observation(level(health.health()), null, "", true);
+        }
         return new HealthDebouncer.Observation(
                 level(health.health()),
-                fault == null || fault.equals(PeerHealth.Fault.DIAGNOSING) ? null : fault.text(),
-                fault == null || !fault.step().isOnThisHost());
+                fault.problem().toLine(HealthChange.MAX_CAUSE_LENGTH),
+                List.of(fault.step(), key(fault.problem())),
+                !fault.step().isOnThisHost());
     }
 
     private static HealthDebouncer.Observation observation(LocalNodeHealth own) {
@@ -77,7 +82,15 @@ final class HealthChangeDetector {
                 : new HealthDebouncer.Observation(
                         level(own.health()),
                         own.summary(),
+                        List.of(
+                                own.reason(),
+                                own.problems().stream().map(HealthChangeDetector::key).toList()),
                         own.reason() == LocalNodeHealth.Reason.ISOLATED);
+    }
+
+    /** Identifies a cause without its message, which may contain counters. */
+    private static Problem key(Problem problem) {
+        return problem.withMessage("");
     }
 
     private static HealthChange.Level level(PathHealth health) {

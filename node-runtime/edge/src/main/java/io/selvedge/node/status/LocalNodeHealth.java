@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.status;
 
-import io.selvedge.model.HealthChange;
 import io.selvedge.model.Problem;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
@@ -178,9 +177,7 @@ public record LocalNodeHealth(PathHealth health, Reason reason, List<Problem> pr
         int listed = Math.min(problems.size(), MAX_SUMMARY_PROBLEMS);
         return problems.stream()
                         .limit(listed)
-                        .map(each ->
-                                HealthChange.shorten(
-                                        each.toString(), MAX_SUMMARY_LENGTH / listed - 4))
+                        .map(each -> each.toLine(MAX_SUMMARY_LENGTH / listed - 4))
                         .collect(Collectors.joining("; "))
                 + (problems.size() > listed ? "; %d more".formatted(problems.size() - listed) : "");
     }
