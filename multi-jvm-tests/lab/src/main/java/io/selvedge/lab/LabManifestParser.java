@@ -381,8 +381,7 @@ final class LabManifestParser {
         try {
             return field == null ? LinkProfile.NONE : LinkProfile.parse(field.text());
         } catch (IllegalArgumentException invalid) {
-            var parts = String.valueOf(invalid.getMessage()).split("; (?=[^;]*$)", 2);
-            throw Objects.requireNonNull(field).fault(parts[0], parts[1]);
+            throw Objects.requireNonNull(field).fault(String.valueOf(invalid.getMessage()), "");
         }
     }
 

@@ -55,7 +55,7 @@ final class EffectiveManifestObjects {
     private void addAll(DeclaredObjects.Snapshot declared) {
         var unparsedFiles = new HashSet<String>();
         var unreadableFiles = new HashSet<String>();
-        var cluster = declared.rejections().isEmpty() ? ManifestError.CLUSTER : cluster(declared);
+        var cluster = declared.rejections().isEmpty() ? "" : cluster(declared);
         for (var rejection : declared.rejections()) {
             errors.add(rejection.error().withClusterName(cluster));
             if (rejection.key().isEmpty()) {
@@ -88,7 +88,7 @@ final class EffectiveManifestObjects {
                 .filter(OfFabric.class::isInstance)
                 .map(fabric -> ((OfFabric) fabric).cluster())
                 .findFirst()
-                .orElse(ManifestError.CLUSTER);
+                .orElse(ManifestError.UNKNOWN_CLUSTER);
     }
 
     private void add(DeclaredObject declaration) {

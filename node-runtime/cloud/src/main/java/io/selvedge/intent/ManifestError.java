@@ -8,6 +8,10 @@ import java.util.Comparator;
 /**
  * A validation error in a manifest, with its location and a suggested fix. Lines and columns start
  * at 1, and are 0 if the object was not read from a text file.
+ *
+ * @param unqualifiedMember the node of a Community member that lacks its cluster, or empty. The
+ *     cluster is unknown while a single object is parsed, so {@link #withClusterName} completes the
+ *     fix.
  */
 public record ManifestError(
         String file,
@@ -16,13 +20,11 @@ public record ManifestError(
         String field,
         String problem,
         String fix,
-        Category category)
+        Category category,
+        String unqualifiedMember)
         implements Comparable<ManifestError> {
-    /**
-     * A placeholder for the cluster name in a suggested fix. The name is unknown while a single
-     * object is parsed and is substituted later.
-     */
-    public static final String CLUSTER = "CLUSTER";
+    /** The name that a fix shows for the cluster while no Fabric is known. */
+    static final String UNKNOWN_CLUSTER = "CLUSTER";
 
     private static final Comparator<ManifestError> ORDER =
             Comparator.comparing(ManifestError::file)
@@ -46,21 +48,31 @@ public record ManifestError(
     /** Creates an error of the category {@link Category#INVALID}. */
     public ManifestError(
             String file, int line, int column, String field, String problem, String fix) {
-        this(file, line, column, field, problem, fix, Category.INVALID);
+        this(file, line, column, field, problem, fix, Category.INVALID, "");
     }
 
     /** Returns a copy with the given category. */
     public ManifestError as(Category other) {
-        return new ManifestError(file, line, column, field, problem, fix, other);
+        return new ManifestError(file, line, column, field, problem, fix, other, unqualifiedMember);
     }
 
     public boolean isWarning() {
         return category == Category.WARNING;
     }
 
+    /** Returns a copy whose fix is the full name of a Community member. */
+    public ManifestError withUnqualifiedMember(String node) {
+        return new ManifestError(file, line, column, field, problem, fix, category, node)
+                .withClusterName(UNKNOWN_CLUSTER);
+    }
+
     ManifestError withClusterName(String cluster) {
-        var named = fix.replace(CLUSTER + ".", cluster + ".");
-        return new ManifestError(file, line, column, field, problem, named, category);
+        var named =
+                unqualifiedMember.isEmpty()
+                        ? fix
+                        : "write it as %s.%s".formatted(cluster, unqualifiedMember);
+        return new ManifestError(
+                file, line, column, field, problem, named, category, unqualifiedMember);
     }
 
     @Override
@@ -75,10 +87,12 @@ public record ManifestError(
 
     /** Returns this error as a problem whose subject is the file. Warnings count as errors too. */
     public Problem toProblem() {
-        String where = field.isEmpty() ? "" : field + ": ";
         String at = line == 0 ? file : file + ":" + line + ":" + column;
-        return Problem.error(at + ": " + where + problem, fix)
-                .withCode("manifest")
-                .withSubject(file);
+        return withoutLocation().withPrefix(at + ": ").withCode("manifest").withSubject(file);
+    }
+
+    /** Returns the field, the problem and the fix, for a reader who knows the object. */
+    public Problem withoutLocation() {
+        return Problem.error(field.isEmpty() ? problem : field + ": " + problem, fix);
     }
 }

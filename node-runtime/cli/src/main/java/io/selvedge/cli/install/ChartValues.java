@@ -57,10 +57,6 @@ final class ChartValues {
         return !get(path).isMissingNode();
     }
 
-    String source(String path) {
-        return sources.getOrDefault(path, "");
-    }
-
     /** Sets a value, and replaces any earlier value. */
     void set(String path, Object value, String source) {
         override(nest(path, JSON.valueToTree(value)), source);

@@ -191,10 +191,10 @@ final class HelmValueDetector {
                 "cluster.name",
                 kubeadm.equals("kubernetes") ? "" : dnsLabel(kubeadm),
                 "kubeadm-config");
+        boolean fromKubeconfig = !values.has("cluster.name");
         values.detect("cluster.name", dnsLabel(facts.contextCluster()), "the kubeconfig");
         var name = values.text("cluster.name");
-        if (values.source("cluster.name").equals("the kubeconfig")
-                && List.of("default", "kubernetes").contains(name)) {
+        if (fromKubeconfig && List.of("default", "kubernetes").contains(name)) {
             notes.add(
                     "the name '%s' cannot be changed later; if this cluster may join others, pass --name with a unique name"
                             .formatted(name));

@@ -65,9 +65,10 @@ final class CustomResourceParser {
             String text = member.text();
             int dot = text.indexOf('.');
             if (dot <= 0 || dot == text.length() - 1) {
-                throw member.fault(
-                        "'" + text + "' is not in the form cluster.node",
-                        "write it as " + ManifestError.CLUSTER + "." + text.replace(".", ""));
+                throw new ManifestException(
+                        member.location()
+                                .error("'" + text + "' is not in the form cluster.node", "")
+                                .withUnqualifiedMember(text.replace(".", "")));
             }
             members.add(new ValueWithLocation<>(text, member.location()));
         }

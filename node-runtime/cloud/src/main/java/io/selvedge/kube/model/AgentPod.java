@@ -16,6 +16,7 @@ import java.util.Set;
  * @param bare whether this is a bare pod, which no DaemonSet owns
  * @param failure the reason that the kubelet reports for a container that is not running; otherwise
  *     empty
+ * @param exitCode the exit code of the container to which the failure refers, or 0
  */
 public record AgentPod(
         String name,
@@ -26,11 +27,15 @@ public record AgentPod(
         List<String> arguments,
         boolean bare,
         Phase phase,
-        String failure) {
+        String failure,
+        int exitCode) {
+    /** The reason why a container is not running. */
+    private record ContainerFailure(String message, int exitCode) {}
+
     private static final int MAX_FAILURE_LENGTH = 200;
 
-    /** The start of the failure of a pod whose entrypoint found no valid keys on the host. */
-    private static final String NOT_ENROLLED = "exited with code 78:";
+    /** The exit code of an entrypoint that found no valid keys on the host. */
+    private static final int NOT_ENROLLED = 78;
 
     /** The lifecycle phase of an agent pod. */
     public enum Phase {
@@ -59,6 +64,7 @@ public record AgentPod(
         pod.at("/spec/containers/0/args").forEach(each -> arguments.add(each.asText()));
         arguments.removeIf(each -> !each.startsWith(node + ":"));
         var metadata = pod.path("metadata");
+        var failure = failure(pod);
         return new AgentPod(
                 metadata.path("name").asText(),
                 metadata.path("uid").asText(),
@@ -70,7 +76,8 @@ public record AgentPod(
                         .asText()
                         .equals(ManagedResourceKind.DAEMON_SET.kindName()),
                 phase(pod),
-                failure(pod));
+                failure.message(),
+                failure.exitCode());
     }
 
     /**
@@ -81,7 +88,7 @@ public record AgentPod(
         return pod.at("/metadata/annotations").has("kubernetes.io/config.mirror");
     }
 
-    private static String failure(JsonNode pod) {
+    private static ContainerFailure failure(JsonNode pod) {
         for (var kind : List.of("initContainerStatuses", "containerStatuses")) {
             var status = pod.path("status").path(kind).path(0);
             var terminated =
@@ -106,10 +113,12 @@ public record AgentPod(
                 message = reason + ": " + status.at("/state/waiting/message").asText();
             }
             if (!message.isEmpty()) {
-                return message.substring(0, Math.min(message.length(), MAX_FAILURE_LENGTH));
+                return new ContainerFailure(
+                        message.substring(0, Math.min(message.length(), MAX_FAILURE_LENGTH)),
+                        terminated.path("exitCode").asInt());
             }
         }
-        return "";
+        return new ContainerFailure("", 0);
     }
 
     private static Phase phase(JsonNode pod) {
@@ -130,7 +139,7 @@ public record AgentPod(
 
     /** Returns whether the pod is not running because its host is not enrolled. */
     public boolean lacksKeys() {
-        return phase == Phase.WAITING && failure.startsWith(NOT_ENROLLED);
+        return phase == Phase.WAITING && exitCode == NOT_ENROLLED;
     }
 
     KubeWriteRequest deletion() {

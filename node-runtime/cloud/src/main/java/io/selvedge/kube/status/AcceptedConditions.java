@@ -169,10 +169,8 @@ record AcceptedConditions(KubernetesIntent desired) {
     }
 
     private static String message(ManifestError error, String location) {
-        var text = error.toString();
-        return error.file().equals(location)
-                ? text.substring(location.length() + ": ".length())
-                : text;
+        return (error.file().equals(location) ? error.withoutLocation() : error.toProblem())
+                .toString();
     }
 
     /** Shortens a text to the maximum length of a condition's message. */

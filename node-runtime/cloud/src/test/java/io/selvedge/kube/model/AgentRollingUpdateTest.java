@@ -76,7 +76,9 @@ class AgentRollingUpdateTest {
         nodes.put(
                 node,
                 new NodeFacts(node, node, edge, reachable, new TreeMap<>(), List.of(), "", null));
-        pods.put(node, new AgentPod(uid, uid, node, component, hash, List.of(), false, phase, ""));
+        pods.put(
+                node,
+                new AgentPod(uid, uid, node, component, hash, List.of(), false, phase, "", 0));
     }
 
     private AgentRollingUpdate.Step next(Replacement replacement) {
