@@ -297,13 +297,14 @@ class ConsoleIT extends SharedDemoLab {
 
     @Test
     @Order(9)
-    void offersOnlyReadOnlyCommandsOfAMessageForCopying() {
+    void offersNoCommandOfAMessageForCopying() {
         open("problems");
         browser.script(
                 """
                 Promise.all([import('/parts/common.js'), import('/vendor/preact.js')]).then(([parts, preact]) => {
-                  const text = "Run 'selvedge revoke edge1', 'selvedge status; id' or 'selvedge history edge1'";
-                  preact.render(preact.h(parts.Remedy, { text }), document.body.appendChild(document.createElement('output')));
+                  const text = "Run 'selvedge revoke edge1', 'selvedge status; id' or 'selvedge doctor'";
+                  const command = 'selvedge history edge1';
+                  preact.render(preact.h(parts.Remedy, { text, command }), document.body.appendChild(document.createElement('output')));
                 });
                 """);
         browser.awaitText("body > output", "revoke");

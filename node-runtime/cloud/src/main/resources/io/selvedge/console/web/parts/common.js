@@ -10,8 +10,7 @@ import { Icon, capitalize, formatCount } from './status.js';
 const TYPING_DELAY_MILLIS = 200;
 const COPIED_MILLIS = 3000;
 const CONTROL_CHARACTERS = /[\p{Cc}\p{Cf}]/gu;
-/** Matches a command that only reads, and that has no options and no shell syntax. */
-const READ_ONLY_COMMAND = /^selvedge (?:doctor|status|nodes|get|describe|history|why-not|explain|service|resolve|cluster list)(?: \w[\w./:-]*)*$/;
+const QUOTED_COMMAND = /['`]((?:selvedge|kubectl|helm|systemctl|journalctl) [^'`]+)['`]/;
 
 /** Shows the heading of a view, and sets the title of the browser tab. */
 export function Heading({ title, parent, children }) {
@@ -55,16 +54,13 @@ export function Loaded({ request, waiting = 'Loading…', children }) {
     ${data && html`<div class="stack" aria-busy=${loading}>${children(data)}</div>`}`;
 }
 
-/** Splits a message into text at the even indexes, and quoted commands at the odd indexes. */
-const splitCommands = (text) => String(text ?? '').split(/['`]((?:selvedge|kubectl|helm|systemctl|journalctl) [^'`]+)['`]/);
-
 /** Shows a message, with the commands that it quotes as code. */
 export function Prose({ text }) {
-  return splitCommands(text).map((part, index) => (index % 2 ? html`<code>${part}</code>` : part));
+  return String(text ?? '').split(QUOTED_COMMAND).map((part, index) => (index % 2 ? html`<code>${part}</code>` : part));
 }
 
 /** Copies the text of the element `source`, or selects the text if the browser denies access to the clipboard. */
-function CopyButton({ source, title, kind }) {
+function CopyButton({ source }) {
   const [result, setResult] = useState(null);
   async function copy() {
     try {
@@ -77,33 +73,26 @@ function CopyButton({ source, title, kind }) {
     }
     setTimeout(() => setResult(null), COPIED_MILLIS);
   }
-  return html`<button class=${kind} onClick=${copy} title=${title} aria-live="polite">${result ?? 'Copy'}</button>`;
+  return html`<button onClick=${copy} title="Copy the command" aria-live="polite">${result ?? 'Copy'}</button>`;
 }
 
 /** Shows a command with a button that copies it. */
 export function Command({ text }) {
   const code = useRef();
   return html`<div class="command">
-    <code ref=${code}>${text.replace(CONTROL_CHARACTERS, ' ')}</code><${CopyButton} source=${code} title="Copy the command" />
+    <code ref=${code}>${text.replace(CONTROL_CHARACTERS, ' ')}</code><${CopyButton} source=${code} />
   </div>`;
 }
 
 /**
- * Shows a fix, and offers its commands for copying. The text can come from a stolen edge, so a
- * command that it mentions is offered only if it is harmless.
+ * Shows a fix, and offers the console's own command for copying. The text can come from a stolen
+ * edge, so a command that it mentions is never offered.
  */
 export function Remedy({ text, command }) {
-  const sentence = useRef();
-  const parts = splitCommands(text);
-  const mentioned = parts.filter((part, index) => index % 2 && READ_ONLY_COMMAND.test(part));
-  const commands = [...new Set([...mentioned, command].filter(Boolean))];
   if (!text && !command) return null;
   return html`<div class="remedy">
-    ${text && html`<p>
-      <b>Fix:</b> <span ref=${sentence}><${Prose} text=${text} /></span>
-      ${!commands.length && parts.length === 1 && html` <${CopyButton} source=${sentence} title="Copy the fix" kind="link" />`}
-    </p>`}
-    ${commands.map((line) => html`<${Command} key=${line} text=${line} />`)}
+    ${text && html`<p><b>Fix:</b> <${Prose} text=${text} /></p>`}
+    ${command && html`<${Command} text=${command} />`}
   </div>`;
 }
 
