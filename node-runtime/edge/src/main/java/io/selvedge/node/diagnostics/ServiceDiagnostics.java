@@ -241,8 +241,9 @@ final class ServiceDiagnostics {
     }
 
     private static boolean hasEndpoint(ServicePlanner.FrontendSelection selection) {
-        var judged = selection.selector().evaluations();
-        return !judged.isEmpty() && judged.getFirst().verdict() == EndpointSelector.Verdict.CHOSEN;
+        var evaluations = selection.selector().evaluations();
+        return !evaluations.isEmpty()
+                && evaluations.getFirst().verdict() == EndpointSelector.Verdict.CHOSEN;
     }
 
     private static List<String> notes(ServicePlanner planner) {
@@ -282,8 +283,8 @@ final class ServiceDiagnostics {
 
     private ServiceReply.PortEndpoints port(ServicePlanner.FrontendSelection chosen) {
         var entry = chosen.entry();
-        var judged = chosen.selector().evaluations();
-        var shown = judged.subList(0, Math.min(judged.size(), Math.max(1, remaining)));
+        var evaluations = chosen.selector().evaluations();
+        var shown = evaluations.subList(0, Math.min(evaluations.size(), Math.max(1, remaining)));
         remaining -= shown.size();
         boolean external =
                 switch (entry.kind()) {
@@ -314,34 +315,34 @@ final class ServiceDiagnostics {
                 external ? at + " from outside" : at,
                 external,
                 none ? otherwise : kebab(chosen.selector().rule()),
-                judged.size() - shown.size(),
+                evaluations.size() - shown.size(),
                 shown.stream().map(each -> endpoint(each, chosen.port(), none)).toList());
     }
 
-    private EndpointChoice endpoint(Evaluation judged, ServiceSpec.Port port, boolean none) {
-        var candidate = judged.candidate();
+    private EndpointChoice endpoint(Evaluation evaluation, ServiceSpec.Port port, boolean none) {
+        var candidate = evaluation.candidate();
         return EndpointChoice.of(
                 view,
                 candidate,
                 new ServiceFrontend.Backend(candidate.address(), candidate.pod().target(port)),
-                kebab(judged.verdict()),
-                none && judged.verdict() == EndpointSelector.Verdict.NOT_NEAREST
+                kebab(evaluation.verdict()),
+                none && evaluation.verdict() == EndpointSelector.Verdict.NOT_NEAREST
                         ? "outside the widest scope that selvedge.io/nearest allows (this"
                                 + " Service annotation limits how far away an endpoint may be)"
-                        : reason(judged),
-                since(judged));
+                        : reason(evaluation),
+                since(evaluation));
     }
 
-    private static String reason(Evaluation judged) {
-        var exporter = judged.candidate().exporter();
+    private static String reason(Evaluation evaluation) {
+        var exporter = evaluation.candidate().exporter();
         if (exporter != null && exporter.isRemote()) {
-            return remoteReason(judged.verdict(), exporter);
+            return remoteReason(evaluation.verdict(), exporter);
         }
-        boolean claimed = judged.candidate().claim() != null;
-        int millis = PeerLatencies.BASE_RTT_MILLIS << judged.link().distance();
-        return switch (judged.verdict()) {
+        boolean claimed = evaluation.candidate().claim() != null;
+        int millis = PeerLatencies.BASE_RTT_MILLIS << evaluation.link().distance();
+        return switch (evaluation.verdict()) {
             case CHOSEN ->
-                    switch (judged.reach()) {
+                    switch (evaluation.reach()) {
                                 case LOCAL -> "on this node";
                                 case TUNNEL ->
                                         "through a tunnel, round trip up to %d ms"
@@ -351,13 +352,14 @@ final class ServiceDiagnostics {
                                                 + " own routes and not probed (for a device that only"
                                                 + " one site can reach, set nodeName)";
                             }
-                            + (judged.candidate().pod().attributes().condition()
+                            + (evaluation.candidate().pod().attributes().condition()
                                             == ServiceSpec.EndpointCondition.DRAINING
                                     ? "; the pod is terminating, but no ready endpoint is usable"
                                     : claimed
                                             ? "; ready according to its node, but not yet"
                                                     + " according to the Kubernetes API"
-                                            : judged.candidate()
+                                            : evaluation
+                                                            .candidate()
                                                             .pod()
                                                             .attributes()
                                                             .unreadyByOutage()
@@ -369,7 +371,7 @@ final class ServiceDiagnostics {
                     ("the round trip takes up to %d ms, more than twice as long as"
                                     + " to other endpoints")
                             .formatted(millis);
-            default -> exclusionReason(judged.verdict(), judged.candidate());
+            default -> exclusionReason(evaluation.verdict(), evaluation.candidate());
         };
     }
 
@@ -416,18 +418,19 @@ final class ServiceDiagnostics {
      * reason. Returns null if the reason comes from the Kubernetes API, whose change times are only
      * in the audit log.
      */
-    private static @Nullable Instant since(Evaluation judged) {
-        var claim = judged.candidate().claim();
+    private static @Nullable Instant since(Evaluation evaluation) {
+        var claim = evaluation.candidate().claim();
         boolean ofLink =
-                switch (judged.verdict()) {
+                switch (evaluation.verdict()) {
                     case DOWN, FLAPPING, FAR -> true;
                     case CHOSEN -> claim == null;
                     default -> false;
                 };
         if (ofLink
-                && !judged.candidate().isRemote()
-                && !judged.link().equals(DampedPeerState.STABLE)) {
-            return Instant.now().minusMillis(MonotonicClock.nowMillis() - judged.link().since());
+                && !evaluation.candidate().isRemote()
+                && !evaluation.link().equals(DampedPeerState.STABLE)) {
+            return Instant.now()
+                    .minusMillis(MonotonicClock.nowMillis() - evaluation.link().since());
         }
         return claim == null ? null : Instant.ofEpochSecond(claim.since());
     }

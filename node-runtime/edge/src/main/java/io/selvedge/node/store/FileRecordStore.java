@@ -213,7 +213,7 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
         var fresh =
                 records.stream()
                         .filter(record ->
-                                switch (index.judge(record)) {
+                                switch (index.previewMerge(record)) {
                                     case ACCEPTED, EQUIVOCATION -> true;
                                     case ALREADY_KNOWN, SUPERSEDED -> false;
                                 })

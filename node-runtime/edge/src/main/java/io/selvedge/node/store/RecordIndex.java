@@ -37,7 +37,7 @@ final class RecordIndex {
      * with a stored record of the same version. Does not modify the index. See {@link
      * io.selvedge.replication.index.RecordSet#previewMerge}.
      */
-    MergeResult judge(SignedRecord record) {
+    MergeResult previewMerge(SignedRecord record) {
         var existing = bySlot.getOrDefault(record.slotHash(), List.of());
         if (existing.isEmpty()) {
             return MergeResult.ACCEPTED;
@@ -61,7 +61,7 @@ final class RecordIndex {
     void merge(SignedRecord record, RecordFileLocation location) {
         var entry = new Entry(record.hash(), record.slotHash(), record.version(), location);
         var existing = bySlot.getOrDefault(entry.slot(), List.of());
-        switch (judge(record)) {
+        switch (previewMerge(record)) {
             case ACCEPTED -> put(entry.slot(), existing, List.of(entry));
             case EQUIVOCATION -> put(entry.slot(), existing, twoHighest(existing, entry));
             case ALREADY_KNOWN, SUPERSEDED -> {}
