@@ -78,7 +78,7 @@ abstract class JournalRetentionContract {
     @Test
     void retainsDecisionsAndReportsWhatHasExpired() throws Exception {
         var decisions = history(fabric, "node1", null).entries();
-        var fabricEvents = fabric.count("event_journal WHERE persistence_id LIKE 'Cluster%'");
+        var fabricEvents = fabric.count("event_journal WHERE persistence_id LIKE 'Fabric%'");
         fabric.flap(400);
         fabric.project();
         var trail = fabric.trail();
@@ -89,7 +89,7 @@ abstract class JournalRetentionContract {
         prune();
 
         assertThat(history(fabric, "node1", null).entries()).containsAll(decisions).isNotEmpty();
-        assertThat(fabric.count("event_journal WHERE persistence_id LIKE 'Cluster%'"))
+        assertThat(fabric.count("event_journal WHERE persistence_id LIKE 'Fabric%'"))
                 .isEqualTo(fabricEvents);
         var tunnel = history(fabric, "node1|node2", null);
         var lastExpired =

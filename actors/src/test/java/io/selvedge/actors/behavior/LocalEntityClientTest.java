@@ -42,7 +42,7 @@ class LocalEntityClientTest extends EntityClientContract {
         try (var journal = Journal.open(settings, TestJournals.singleNode("cloud"))) {
             return ReconcilerFixtures.count(
                     journal,
-                    "SELECT count(DISTINCT write_timestamp) FROM event_journal WHERE persistence_id LIKE 'Cluster%'");
+                    "SELECT count(DISTINCT write_timestamp) FROM event_journal WHERE persistence_id LIKE 'Fabric%'");
         }
     }
 

@@ -9,6 +9,7 @@ import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.IpResource;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlannedResource;
 import io.selvedge.replication.node.ReplicaEffect;
@@ -147,7 +148,10 @@ final class BrokenCode {
         return (WrongPlan)
                 plan -> {
                     var ip = new TreeMap<>(plan.ip());
-                    ip.keySet().removeIf(key -> key.startsWith("unreachable"));
+                    ip.values()
+                            .removeIf(each ->
+                                    each.resource() instanceof IpResource.Route route
+                                            && route.failsClosed());
                     return new Plan(
                             plan.self(),
                             plan.ownAddress(),
