@@ -161,8 +161,13 @@ public final class OrphanSaCleaner {
      */
     private static boolean coversAll(IkeSa orphan, PeerPlan peer, List<IkeSa> planned) {
         return peer.routes().stream()
-                .filter(route -> IkeSaQueries.anyCovers(planned, route.source(), route.to()))
+                .filter(route ->
+                        IkeSaQueries.anyCovers(
+                                planned, Objects.requireNonNull(route.source()), route.to()))
                 .allMatch(route ->
-                        IkeSaQueries.anyCovers(List.of(orphan), route.source(), route.to()));
+                        IkeSaQueries.anyCovers(
+                                List.of(orphan),
+                                Objects.requireNonNull(route.source()),
+                                route.to()));
     }
 }

@@ -159,7 +159,11 @@ public final class NftPacketTracer {
 
         private String accept(Cidr from, Cidr to) {
             return "insert rule %1$s %2$s %3$s saddr %4$s %3$s daddr %5$s accept"
-                    .formatted(table, chain, from.isV6() ? "ip6" : "ip", from, to);
+                    .formatted(table, chain, from.isV6() ? "ip6" : "ip", text(from), text(to));
+        }
+
+        private static String text(Cidr cidr) {
+            return cidr.base().toCanonicalString() + "/" + cidr.length();
         }
     }
 

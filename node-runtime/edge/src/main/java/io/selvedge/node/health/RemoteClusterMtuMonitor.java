@@ -109,17 +109,9 @@ final class RemoteClusterMtuMonitor {
             }
             for (var edge : cluster.edges()) {
                 var peer = planned.edges().get(edge.edge());
-                if (peer != null) {
-                    peer.routes().stream()
-                            .filter(route -> route.source().isV6() == peer.address().isV6())
-                            .findFirst()
-                            .ifPresent(route ->
-                                    add(
-                                            peer.name(),
-                                            edge.endpoint(),
-                                            route.source(),
-                                            peer.address(),
-                                            tunnels));
+                var route = peer == null ? null : peer.probedRoute();
+                if (peer != null && route != null) {
+                    add(peer.name(), edge.endpoint(), route.source(), peer.address(), tunnels);
                 }
             }
         }

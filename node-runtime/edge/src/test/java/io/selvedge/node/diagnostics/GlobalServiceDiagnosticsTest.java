@@ -70,7 +70,7 @@ class GlobalServiceDiagnosticsTest {
         assertThat(table.backends(DERIVED)).hasToString("[10.102.1.7:8080]");
         assertThat(explanation())
                 .contains(
-                        "at=till.shop.svc.global at 10.96.0.9:80/TCP, rule=cluster-region",
+                        "at=till.shop.svc.global at 10.96.0.9:80/TCP, external=false, rule=cluster-region",
                         "cluster=suzhou, address=10.102.1.7:8080, verdict=chosen",
                         "cluster=shanghai, address=10.101.1.7:8080, verdict=down",
                         "the service exists only in other clusters");
@@ -99,7 +99,7 @@ class GlobalServiceDiagnosticsTest {
         assertThat(table.backends(DERIVED)).hasToString("[10.100.1.7:8080, 10.101.1.7:8080]");
         assertThat(explanation())
                 .contains(
-                        "at=till.shop.svc.clusterset.local at 10.96.0.9:80/TCP, rule=cluster-set",
+                        "at=till.shop.svc.clusterset.local at 10.96.0.9:80/TCP, external=false, rule=cluster-set",
                         "the oldest ServiceExport, which is in cluster shanghai",
                         "TypeConflict: ")
                 .doesNotContain("svc.global", "has no ClusterSet IP");
