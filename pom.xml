@@ -57,7 +57,7 @@
     <protobuf.version>4.36.2</protobuf.version>
     <bouncycastle.version>1.84</bouncycastle.version>
     <snakeyaml-engine.version>3.0.1</snakeyaml-engine.version>
-    <!-- ConsoleFiles names these two versions in resource paths. -->
+    <!-- ConsoleStaticAssets names these two versions in resource paths. -->
     <preact.version>10.26.9</preact.version>
     <htm.version>3.1.1</htm.version>
     <asm.version>9.10.1</asm.version>

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
+import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
-import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
@@ -16,7 +16,7 @@ import io.selvedge.paths.PeerHealth.FailureStage;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.PeerPath.PathType;
-import io.selvedge.plan.FilterResource.AllowedPair;
+import io.selvedge.plan.FilterResource.AllowedCidrPair;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.IkeDaemon;
 import io.selvedge.plan.PlanReason;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * Diagnoses connectivity from the local node to another node, using only the local node's state.
  */
 public final class ConnectivityExplainer {
-    private final ConnectivitySnapshot context;
+    private final ConnectivityExplainerInputs context;
     private final TrustedPayload<NodeGrant> here;
     private final TrustedPayload<NodeGrant> there;
     private final @Nullable PeerPlan peer;
@@ -42,7 +42,7 @@ public final class ConnectivityExplainer {
     private final List<CheckResult> links = new ArrayList<>();
 
     private ConnectivityExplainer(
-            ConnectivitySnapshot context,
+            ConnectivityExplainerInputs context,
             TrustedPayload<NodeGrant> here,
             Subject target,
             TrustedPayload<NodeGrant> there) {
@@ -64,7 +64,8 @@ public final class ConnectivityExplainer {
      * @param target the node's name, subject or fabric address, or the address of a pod on the node
      * @throws IllegalArgumentException if the target is the local node
      */
-    public static ConnectivityExplanation explain(ConnectivitySnapshot context, String target) {
+    public static ConnectivityExplanation explain(
+            ConnectivityExplainerInputs context, String target) {
         var self = context.plan().self();
         var here = context.view().grant(self);
         if (here == null) {
@@ -112,7 +113,7 @@ public final class ConnectivityExplainer {
         var allowed =
                 new CheckResult(
                         Requirement.COMMUNITY,
-                        State.OK,
+                        CheckOutcome.OK,
                         "the admission records (grants) of both nodes allow traffic between"
                                 + " their pods",
                         grantCheck.records(),
@@ -124,7 +125,7 @@ public final class ConnectivityExplainer {
             TrustedPayload<NodeGrant> here, TrustedPayload<NodeGrant> there) {
         return new CheckResult(
                 Requirement.GRANT,
-                State.OK,
+                CheckOutcome.OK,
                 "%s has %s, %s has %s".formatted(name(here), pods(here), name(there), pods(there)),
                 List.of(here.record(), there.record()),
                 "");
@@ -135,15 +136,17 @@ public final class ConnectivityExplainer {
         return new ConnectivityExplanation(
                 from,
                 to,
-                List.of(new CheckResult(Requirement.GRANT, State.FAILED, message, List.of(), fix)));
+                List.of(
+                        new CheckResult(
+                                Requirement.GRANT, CheckOutcome.FAILED, message, List.of(), fix)));
     }
 
-    private static boolean isStandby(ConnectivitySnapshot context, PeerPlan connector) {
+    private static boolean isStandby(ConnectivityExplainerInputs context, PeerPlan connector) {
         var path = context.paths().get(connector.name());
         return path != null && path.details().standby();
     }
 
-    private static boolean isConnector(ConnectivitySnapshot context, Subject node) {
+    private static boolean isConnector(ConnectivityExplainerInputs context, Subject node) {
         var grant = context.view().grant(node);
         return grant != null && grant.payload().isConnector();
     }
@@ -232,7 +235,7 @@ public final class ConnectivityExplainer {
         for (var from : here.payload().podCidrs()) {
             for (var to : there.payload().podCidrs()) {
                 if (from.isV6() == to.isV6()) {
-                    var planned = context.plan().filter().get(new AllowedPair(from, to).key());
+                    var planned = context.plan().filter().get(new AllowedCidrPair(from, to).key());
                     if (planned != null) {
                         return context.plan().reasonFor(planned);
                     }
@@ -268,7 +271,7 @@ public final class ConnectivityExplainer {
             var relayFallback = path.type() == PathType.RELAY ? relayFallback() : null;
             add(
                     Requirement.PATH,
-                    relayFallback == null ? State.OK : State.DEGRADED,
+                    relayFallback == null ? CheckOutcome.OK : CheckOutcome.DEGRADED,
                     "%s for %s; %s"
                             .formatted(
                                     describePath(path),
@@ -336,7 +339,12 @@ public final class ConnectivityExplainer {
             if (fault == null) {
                 addPassed(Requirement.IKE, description, records);
             } else {
-                add(Requirement.IKE, State.DEGRADED, description + "; " + fault, records, "");
+                add(
+                        Requirement.IKE,
+                        CheckOutcome.DEGRADED,
+                        description + "; " + fault,
+                        records,
+                        "");
             }
         } else if (path == null) {
             addUnknown(Requirement.IKE, "no IKE SA with %s yet".formatted(nextHop.name()), records);
@@ -400,7 +408,7 @@ public final class ConnectivityExplainer {
         } else if (own != null) {
             add(
                     link,
-                    isHealthy() ? State.DEGRADED : State.FAILED,
+                    isHealthy() ? CheckOutcome.DEGRADED : CheckOutcome.FAILED,
                     own,
                     healthyReason.records(),
                     "");
@@ -423,7 +431,7 @@ public final class ConnectivityExplainer {
             case HEALTHY, DEGRADED ->
                     add(
                             Requirement.PROBES,
-                            fault == null ? State.OK : State.DEGRADED,
+                            fault == null ? CheckOutcome.OK : CheckOutcome.DEGRADED,
                             "answered %s ago%s"
                                     .formatted(since, fault == null ? "" : "; " + diagnosis),
                             List.of(),
@@ -478,19 +486,23 @@ public final class ConnectivityExplainer {
     }
 
     private void addPassed(Requirement link, String message, List<String> records) {
-        add(link, State.OK, message, records, "");
+        add(link, CheckOutcome.OK, message, records, "");
     }
 
     private void addUnknown(Requirement link, String message, List<String> records) {
-        add(link, State.UNKNOWN, message, records, "try again in a few seconds");
+        add(link, CheckOutcome.UNKNOWN, message, records, "try again in a few seconds");
     }
 
     private void addBroken(Requirement link, String message, List<String> records, String fix) {
-        add(link, State.FAILED, message, records, fix);
+        add(link, CheckOutcome.FAILED, message, records, fix);
     }
 
     private void add(
-            Requirement link, State state, String message, List<String> records, String fix) {
+            Requirement link,
+            CheckOutcome state,
+            String message,
+            List<String> records,
+            String fix) {
         links.add(new CheckResult(link, state, message, records, fix));
     }
 }

@@ -58,7 +58,7 @@ public record ConnectivityExplanation(String from, String to, List<CheckResult> 
     }
 
     /** The outcome of one connectivity check. {@code OK} means that the check passed. */
-    public enum State {
+    public enum CheckOutcome {
         OK,
         /** Traffic passes only partly, or may fail soon. */
         DEGRADED,
@@ -77,7 +77,11 @@ public record ConnectivityExplanation(String from, String to, List<CheckResult> 
      *     the fix
      */
     public record CheckResult(
-            Requirement link, State state, String message, List<String> records, String fix) {
+            Requirement link,
+            CheckOutcome state,
+            String message,
+            List<String> records,
+            String fix) {
         public CheckResult {
             records = List.copyOf(records);
         }
@@ -102,7 +106,8 @@ public record ConnectivityExplanation(String from, String to, List<CheckResult> 
          * through.
          */
         public CheckResult asPassed() {
-            return new CheckResult(link, State.OK, "packets are getting through now", records, "");
+            return new CheckResult(
+                    link, CheckOutcome.OK, "packets are getting through now", records, "");
         }
 
         /**
@@ -112,7 +117,7 @@ public record ConnectivityExplanation(String from, String to, List<CheckResult> 
         public CheckResult asFailed() {
             return new CheckResult(
                     link,
-                    State.FAILED,
+                    CheckOutcome.FAILED,
                     "test packets are not being answered now; " + message,
                     records,
                     DIAGNOSIS_PENDING);

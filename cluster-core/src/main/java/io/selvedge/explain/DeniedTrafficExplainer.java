@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
+import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
-import io.selvedge.explain.ConnectivityExplanation.State;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.trust.View;
@@ -45,10 +45,10 @@ public final class DeniedTrafficExplainer {
             var edge = here.payload().isEdge() ? here : there;
             return new CheckResult(
                     Requirement.COMMUNITY,
-                    State.FAILED,
+                    CheckOutcome.FAILED,
                     edge.payload().name() + " does not allow traffic with pods in the cloud",
                     List.of(edge.record()),
-                    "remove the label %s from that Node".formatted(CloudToEdgePolicy.LABEL));
+                    "remove the label %s from that Node".formatted(CloudToEdgeAccess.LABEL));
         }
         var shared = new TreeSet<String>();
         view.communities()
@@ -66,7 +66,7 @@ public final class DeniedTrafficExplainer {
                                 communities(there));
         return new CheckResult(
                 Requirement.COMMUNITY,
-                State.FAILED,
+                CheckOutcome.FAILED,
                 shared.isEmpty()
                         ? memberships + ", so traffic between their pods is not allowed"
                         : ("Community %s lists both nodes, but their admission records (grants)"

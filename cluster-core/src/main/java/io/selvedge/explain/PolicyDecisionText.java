@@ -94,8 +94,8 @@ public final class PolicyDecisionText {
     /** Returns the field names of the peers in a rule that Selvedge cannot evaluate. */
     public static List<String> unsupportedPeers(NetworkPolicy.Rule rule) {
         return rule.peers().stream()
-                .filter(Peer.Unsupported.class::isInstance)
-                .map(peer -> ((Peer.Unsupported) peer).field())
+                .filter(Peer.UnsupportedPeer.class::isInstance)
+                .map(peer -> ((Peer.UnsupportedPeer) peer).field())
                 .toList();
     }
 

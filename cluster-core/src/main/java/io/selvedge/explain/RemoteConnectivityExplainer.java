@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.explain;
 
+import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
-import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RemoteClusterRoutes;
@@ -58,7 +58,7 @@ public final class RemoteConnectivityExplainer {
      * @param clusters the node's current path to each cluster, by name
      */
     public static ConnectivityExplanation explain(
-            ConnectivitySnapshot context,
+            ConnectivityExplainerInputs context,
             Map<String, RemoteClusterPath> clusters,
             RemoteClusterTarget target) {
         var self = context.plan().self();
@@ -246,13 +246,15 @@ public final class RemoteConnectivityExplainer {
 
     /** Checks the path through the connectors. The note explains why an edge needs that path. */
     private void checkPath(
-            ConnectivitySnapshot context, @Nullable RemoteClusterStatus status, String note) {
+            ConnectivityExplainerInputs context,
+            @Nullable RemoteClusterStatus status,
+            String note) {
         records = List.of();
         var route = status == null ? null : status.route();
         if (status == null || route == null) {
             add(
                     Requirement.PATH,
-                    State.UNKNOWN,
+                    CheckOutcome.UNKNOWN,
                     "no route to cluster %s has been selected yet".formatted(target.cluster()),
                     "try again in a few seconds");
             return;
@@ -274,7 +276,7 @@ public final class RemoteConnectivityExplainer {
             boolean relayed = route.state() == RemoteClusterRoutes.State.RELAYED;
             add(
                     Requirement.PATH,
-                    relayed ? State.DEGRADED : State.OK,
+                    relayed ? CheckOutcome.DEGRADED : CheckOutcome.OK,
                     "%s to the connector %s.%s%s%s"
                             .formatted(
                                     relayed ? "relayed by host " + set.host() : "direct",
@@ -288,7 +290,7 @@ public final class RemoteConnectivityExplainer {
 
     private void checkComponent(Requirement link, @Nullable String fault) {
         if (fault != null) {
-            add(link, State.DEGRADED, fault, "");
+            add(link, CheckOutcome.DEGRADED, fault, "");
         }
     }
 
@@ -310,16 +312,16 @@ public final class RemoteConnectivityExplainer {
     }
 
     private void pass(Requirement link, String message) {
-        add(link, State.OK, message, "");
+        add(link, CheckOutcome.OK, message, "");
     }
 
     /** Adds a failed check and returns false. */
     private boolean fail(Requirement link, String message, String fix) {
-        add(link, State.FAILED, message, fix);
+        add(link, CheckOutcome.FAILED, message, fix);
         return false;
     }
 
-    private void add(Requirement link, State state, String message, String fix) {
+    private void add(Requirement link, CheckOutcome state, String message, String fix) {
         links.add(new CheckResult(link, state, message, records, fix));
     }
 }

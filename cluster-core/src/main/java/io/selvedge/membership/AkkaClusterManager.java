@@ -19,7 +19,7 @@ import akka.pattern.Patterns;
 import com.typesafe.config.Config;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.IpAddress;
-import io.selvedge.socket.LoggingScheduler;
+import io.selvedge.socket.ExceptionLoggingScheduler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -100,15 +100,15 @@ public final class AkkaClusterManager implements AutoCloseable {
      */
     @SuppressWarnings("ThreadPriorityCheck") // affects only the CPU share, not correctness
     private final ScheduledExecutorService thread =
-            new LoggingScheduler(
+            new ExceptionLoggingScheduler(
                     Thread.ofPlatform()
                             .daemon()
                             .priority(Thread.MIN_PRIORITY)
                             .name("cluster-plane")
                             .factory());
 
-    private final MailboxMonitor mailboxes =
-            new MailboxMonitor(
+    private final MailboxLimiter mailboxes =
+            new MailboxLimiter(
                     actor -> onThread(() -> restart("the mailbox of " + actor + " is full")));
 
     private volatile @Nullable RunningActorSystem running;
@@ -122,7 +122,7 @@ public final class AkkaClusterManager implements AutoCloseable {
     private boolean fastGossip;
     private @Nullable Future<?> nextPoll;
     private boolean idle;
-    private RejoinNotifier rejoinNotifier = new RejoinNotifier();
+    private AkkaRejoinRequester rejoinNotifier = new AkkaRejoinRequester();
 
     private AkkaClusterManager(
             AkkaClusterSettings settings,
@@ -178,7 +178,7 @@ public final class AkkaClusterManager implements AutoCloseable {
     }
 
     /** Returns the mailbox counters, which are shared across restarts of the actor system. */
-    public MailboxMonitor mailboxes() {
+    public MailboxLimiter mailboxes() {
         return mailboxes;
     }
 
@@ -285,7 +285,7 @@ public final class AkkaClusterManager implements AutoCloseable {
             var _ = current.cluster().manager();
             lastHealthyNanos = System.nanoTime();
             running = current;
-            rejoinNotifier = new RejoinNotifier();
+            rejoinNotifier = new AkkaRejoinRequester();
             onMemberEvent();
             system.classicSystem()
                     .registerOnTermination(() -> onThread(() -> onTerminated(current)));
@@ -314,7 +314,8 @@ public final class AkkaClusterManager implements AutoCloseable {
     private Behavior<Void> guardian() {
         return Behaviors.setup(context -> {
             if (!settings.isCloud()) {
-                RejoinNotifier.listen(context, sender -> onThread(() -> onRejoinRequest(sender)));
+                AkkaRejoinRequester.listen(
+                        context, sender -> onThread(() -> onRejoinRequest(sender)));
                 // Other members can send any message to this actor.
                 var listener =
                         Behaviors.receiveMessage(message -> {
@@ -450,7 +451,7 @@ public final class AkkaClusterManager implements AutoCloseable {
         }
         rejoinNotifier
                 .due(current.nonMembers(reachableNodes.edges()), System.nanoTime())
-                .forEach(edge -> RejoinNotifier.send(current, address(edge)));
+                .forEach(edge -> AkkaRejoinRequester.send(current, address(edge)));
     }
 
     private void accelerateGossip() {

@@ -44,7 +44,7 @@ public final class ArteryTls implements SSLEngineProvider {
                         .config()
                         .getBytes("akka.remote.artery.advanced.maximum-frame-size")
                         .intValue();
-        var mailboxes = system.settings().setup().get(MailboxMonitor.class);
+        var mailboxes = system.settings().setup().get(MailboxLimiter.class);
         mayForward = host -> mailboxes.isPresent() && mailboxes.get().joinLimiter().isCloud(host);
         var config =
                 system.settings().config().getConfig("akka.remote.artery.ssl.config-ssl-engine");

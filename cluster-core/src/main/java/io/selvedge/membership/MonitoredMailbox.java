@@ -22,15 +22,15 @@ import org.jspecify.annotations.Nullable;
 import scala.Option;
 
 /**
- * A bounded Akka mailbox type that reports queued and dropped messages to {@link MailboxMonitor}.
+ * A bounded Akka mailbox type that reports queued and dropped messages to {@link MailboxLimiter}.
  * Akka's own bounded mailboxes have no counters.
  */
 public final class MonitoredMailbox
         implements MailboxType, ProducesMessageQueue<MonitoredMailbox.CountedQueue> {
-    private final MailboxMonitor monitor;
+    private final MailboxLimiter monitor;
 
     public MonitoredMailbox(ActorSystem.Settings settings, Config unused) {
-        monitor = settings.setup().get(MailboxMonitor.class).orElseThrow();
+        monitor = settings.setup().get(MailboxLimiter.class).orElseThrow();
     }
 
     @Override
@@ -46,9 +46,9 @@ public final class MonitoredMailbox
         private final Queue<Envelope> queue = new ConcurrentLinkedQueue<>();
         private final AtomicInteger size = new AtomicInteger();
         private final AtomicBoolean overflowed = new AtomicBoolean();
-        private final MailboxMonitor monitor;
+        private final MailboxLimiter monitor;
 
-        CountedQueue(MailboxMonitor monitor) {
+        CountedQueue(MailboxLimiter monitor) {
             this.monitor = monitor;
         }
 
@@ -60,7 +60,7 @@ public final class MonitoredMailbox
             if (!accepts(receiver, message.message())) {
                 return;
             }
-            if (size.get() >= MailboxMonitor.CAPACITY) {
+            if (size.get() >= MailboxLimiter.CAPACITY) {
                 monitor.recordDrop(
                         receiver.path().toStringWithoutAddress(), !overflowed.getAndSet(true));
                 return;

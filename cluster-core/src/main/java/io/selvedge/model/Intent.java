@@ -100,7 +100,7 @@ public record Intent(
             SortedSet<Cidr> podCidrs,
             List<IpAddress> publicAddresses,
             SortedSet<Cidr> blocks,
-            CloudToEdgePolicy cloudAccess,
+            CloudToEdgeAccess cloudAccess,
             int publicPort) {
 
         public NodeIntent {

@@ -79,11 +79,11 @@ public record NetworkPolicy(
     /** The other end of a connection. */
     public sealed interface Peer {
         /** The pods that a selector matches. */
-        record Pods(PodSelector selector) implements Peer {}
+        record PodSelectorPeer(PodSelector selector) implements Peer {}
 
         /** The addresses of a CIDR that are in none of the exceptions, including those of pods. */
-        record Network(Cidr cidr, SortedSet<Cidr> except) implements Peer {
-            public Network {
+        record CidrPeer(Cidr cidr, SortedSet<Cidr> except) implements Peer {
+            public CidrPeer {
                 except = Collections.unmodifiableSortedSet(new TreeSet<>(except));
             }
         }
@@ -94,20 +94,21 @@ public record NetworkPolicy(
          *
          * @param field the name of the peer's field, such as {@code domainNames}
          */
-        record Unsupported(String field) implements Peer {}
+        record UnsupportedPeer(String field) implements Peer {}
     }
 
     /** The destination port of a connection. */
     public sealed interface Port {
         /** The ports from {@code first} to {@code last}, inclusive, between 0 and 65535. */
-        record Range(TransportProtocol protocol, int first, int last) implements Port {}
+        record NumericPortRange(TransportProtocol protocol, int first, int last) implements Port {}
 
         /**
          * The container port with this name on the destination pod.
          *
          * @param protocol null to match the port whatever its protocol is
          */
-        record Named(@Nullable TransportProtocol protocol, String name) implements Port {}
+        record NamedContainerPort(@Nullable TransportProtocol protocol, String name)
+                implements Port {}
     }
 
     /** Returns the kind and the {@link #id}, such as {@code NetworkPolicy shop/deny-all}. */

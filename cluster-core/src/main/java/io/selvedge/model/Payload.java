@@ -19,7 +19,7 @@ public sealed interface Payload
                 Payload.NodeGrant,
                 Payload.Community,
                 Payload.Endpoint,
-                Payload.Observation,
+                Payload.ObservedNatEndpoint,
                 Payload.Revocation,
                 Payload.TrustBundle,
                 Payload.Roster,
@@ -115,7 +115,7 @@ public sealed interface Payload
             RecordPublicKey recordKey,
             IkeKey ikeKey,
             Bytes possession,
-            CloudToEdgePolicy access,
+            CloudToEdgeAccess access,
             int publicPort)
             implements Payload {
         public static final int POSSESSION_SIZE_MAX = 256;
@@ -188,7 +188,7 @@ public sealed interface Payload
          * Returns the addresses at which the node accepts IKE without hole punching: the annotated
          * addresses, and the observed address unless NAT or a forwarded port is involved.
          */
-        public List<IpAddress> reachableAddresses(@Nullable Observation seen) {
+        public List<IpAddress> reachableAddresses(@Nullable ObservedNatEndpoint seen) {
             return reachablePort() == 0 && seen != null && !seen.behindNat()
                     ? Stream.concat(publicAddresses.stream(), Stream.of(seen.address()))
                             .distinct()
@@ -261,7 +261,7 @@ public sealed interface Payload
      * A record in which a connector publishes the source address and port that it observes for a
      * node, after any NAT.
      */
-    record Observation(IpAddress address, int port, boolean behindNat) implements Payload {
+    record ObservedNatEndpoint(IpAddress address, int port, boolean behindNat) implements Payload {
         @Override
         public RecordType type() {
             return RecordType.OBSERVATION;
@@ -273,11 +273,11 @@ public sealed interface Payload
      *
      * @param holder the node that was removed together with the key; null if no node was removed
      */
-    record Revocation(RecordPublicKey revoked, String reason, @Nullable KeyOwner holder)
+    record Revocation(RecordPublicKey revoked, String reason, @Nullable RevokedKeyOwner holder)
             implements Payload {
 
         /** The node that owned a revoked key, and its fabric address, which is never reused. */
-        public record KeyOwner(Subject node, String name, IpAddress fabricAddress) {}
+        public record RevokedKeyOwner(Subject node, String name, IpAddress fabricAddress) {}
 
         public Revocation(RecordPublicKey revoked, String reason) {
             this(revoked, reason, null);
@@ -288,7 +288,7 @@ public sealed interface Payload
          * Removing a node deletes its grant, so an authority that has lost its state can recover
          * these values only from the revocation.
          */
-        public static Revocation ofNode(RecordPublicKey key, KeyOwner holder) {
+        public static Revocation ofNode(RecordPublicKey key, RevokedKeyOwner holder) {
             return new Revocation(key, "node %s was removed".formatted(holder.name()), holder);
         }
 

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A decision or observation that a node sends to the authority to be journaled. Reports are
- * numbered consecutively per node. A {@link Gap} replaces lost reports and covers all their
- * sequence numbers.
+ * numbered consecutively per node. A {@link LostReportsPlaceholder} replaces lost reports and
+ * covers all their sequence numbers.
  */
 public sealed interface Report {
     /** The priority of a report. Telemetry is dropped first when space runs out. */
@@ -72,11 +72,11 @@ public sealed interface Report {
      * @param open whether the range has no upper bound; otherwise it ends with the last of {@code
      *     peers}
      */
-    record Inventory(@Nullable Subject after, SortedSet<Subject> peers, boolean open)
+    record PlannedPeerRange(@Nullable Subject after, SortedSet<Subject> peers, boolean open)
             implements Report {
         public static final int PEERS_MAX = 16;
 
-        public Inventory {
+        public PlannedPeerRange {
             peers = Collections.unmodifiableSortedSet(new TreeSet<>(peers));
             if (peers.size() > PEERS_MAX || (peers.isEmpty() && !open)) {
                 throw new IllegalArgumentException(
@@ -188,8 +188,9 @@ public sealed interface Report {
      *     or 1
      * @param since a time at or before the first missing report
      */
-    record Gap(LossCause reason, long numbers, HybridTimestamp since) implements Report {
-        public Gap {
+    record LostReportsPlaceholder(LossCause reason, long numbers, HybridTimestamp since)
+            implements Report {
+        public LostReportsPlaceholder {
             if (numbers < 1) {
                 throw new IllegalArgumentException("a gap must cover at least one sequence number");
             }

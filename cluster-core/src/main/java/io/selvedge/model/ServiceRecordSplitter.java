@@ -170,11 +170,11 @@ public final class ServiceRecordSplitter {
         return 22 + port.name().length();
     }
 
-    private static int size(ClusterSetExport export) {
+    private static int size(ServiceExportSettings export) {
         return 200
-                + ClusterSetExport.size(export.labels())
-                + ClusterSetExport.size(export.annotations())
-                + ClusterSetExport.size(export.appProtocols());
+                + ServiceExportSettings.size(export.labels())
+                + ServiceExportSettings.size(export.annotations())
+                + ServiceExportSettings.size(export.appProtocols());
     }
 
     /** Estimates the encoded size in bytes of a service without its ports and pods. */

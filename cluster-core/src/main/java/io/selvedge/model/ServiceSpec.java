@@ -84,7 +84,7 @@ public record ServiceSpec(
     }
 
     /** Returns this service with the given ServiceExport, or without one if it is null. */
-    public ServiceSpec withExport(@Nullable ClusterSetExport export) {
+    public ServiceSpec withExport(@Nullable ServiceExportSettings export) {
         return copy(clusterIps, ports, pods, options().with(exposure(), export));
     }
 
@@ -152,7 +152,7 @@ public record ServiceSpec(
             boolean global,
             boolean otherProxy,
             ServiceExposure exposure,
-            @Nullable ClusterSetExport export) {
+            @Nullable ServiceExportSettings export) {
         public static final Options DEFAULT =
                 new Options(
                         new TreeMap<>(),
@@ -172,7 +172,8 @@ public record ServiceSpec(
             exposure = ServiceExposure.NONE.equals(exposure) ? ServiceExposure.NONE : exposure;
         }
 
-        private Options with(ServiceExposure newExposure, @Nullable ClusterSetExport newExport) {
+        private Options with(
+                ServiceExposure newExposure, @Nullable ServiceExportSettings newExport) {
             return new Options(
                     selector,
                     topologyLevels,

@@ -49,7 +49,7 @@ public final class HealthProbeHistory {
     }
 
     private static final class ProbeWindow {
-        final PathEstimator path = new PathEstimator();
+        final PathRttLossEstimator path = new PathRttLossEstimator();
 
         /** The recent results. The lowest bit is the latest probe, and is set if it was lost. */
         int missed;

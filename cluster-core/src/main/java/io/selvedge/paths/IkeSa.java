@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param age the time since the SA was established; zero until then
  * @param children the installed CHILD_SAs
  * @param transit the CHILD_SAs for relayed traffic, if the SA also has CHILD_SAs for traffic
- *     between its two ends; empty until {@link ObservedPaths#matchedTo} has separated the two kinds
+ *     between its two ends; empty until {@link IkeSaAndRouteSnapshot#matchedTo} has separated the
+ *     two kinds
  */
 public record IkeSa(
         long id,

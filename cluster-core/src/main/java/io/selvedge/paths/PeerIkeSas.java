@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public record PeerIkeSas(List<IkeSa> planned, List<IkeSa> unplanned) {
     private static final long NONE = 0;
 
-    public static PeerIkeSas with(PeerPlan peer, ObservedPaths observed) {
+    public static PeerIkeSas with(PeerPlan peer, IkeSaAndRouteSnapshot observed) {
         var connection = peer.connection();
         var planned = new ArrayList<IkeSa>();
         var unplanned = new ArrayList<IkeSa>();

@@ -30,7 +30,7 @@ public record PeerReachability(
     }
 
     public static PeerReachability of(
-            Plan plan, ObservedPaths observed, Map<String, PeerPath> paths) {
+            Plan plan, IkeSaAndRouteSnapshot observed, Map<String, PeerPath> paths) {
         var peers = new TreeSet<Subject>();
         var observedEndpoints = new TreeMap<Subject, ObservedEndpoint>();
         for (var peer : plan.peers().values()) {
@@ -52,7 +52,7 @@ public record PeerReachability(
      */
     private static @Nullable ObservedEndpoint endpoint(PeerPlan peer, List<IkeSa> sas) {
         var connection = peer.connection();
-        if (peer.kind() != PeerPlan.Kind.CONNECTOR
+        if (peer.kind() != PeerPlan.PeeringReason.CONNECTOR
                 || connection == null
                 || connection.initiator()) {
             return null;

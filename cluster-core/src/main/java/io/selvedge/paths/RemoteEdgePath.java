@@ -25,7 +25,9 @@ public record RemoteEdgePath(Subject edge, @Nullable IkeEndpoint endpoint, Strin
      * @param isDirect tests whether traffic to a peer uses its direct tunnel
      */
     public static List<RemoteEdgePath> of(
-            RemoteClusterPathPlan plan, ObservedPaths observed, Predicate<PeerPlan> isDirect) {
+            RemoteClusterPathPlan plan,
+            IkeSaAndRouteSnapshot observed,
+            Predicate<PeerPlan> isDirect) {
         var paths = new TreeMap<Subject, RemoteEdgePath>();
         plan.relayedEdges()
                 .forEach((edge, reason) -> paths.put(edge, new RemoteEdgePath(edge, null, reason)));

@@ -5,7 +5,7 @@ package io.selvedge.plan;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.FilterResource.AllowedPair;
+import io.selvedge.plan.FilterResource.AllowedCidrPair;
 import io.selvedge.replication.trust.View;
 import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.ArrayList;
@@ -134,9 +134,10 @@ final class AllowRulePlanner {
             for (var destination : to.pods()) {
                 if (source.cidr().isV6() == destination.cidr().isV6()) {
                     filter.put(
-                            AllowedPair.key(source.text(), destination.text()),
+                            AllowedCidrPair.key(source.text(), destination.text()),
                             new PlannedResource<>(
-                                    new AllowedPair(source.cidr(), destination.cidr()), reason));
+                                    new AllowedCidrPair(source.cidr(), destination.cidr()),
+                                    reason));
                 }
             }
         }

@@ -131,7 +131,7 @@ record BaseNodePlan(
         if (payload.hasV6()) {
             ip.add(new PlannedResource<>(HostNetworkSettings.FORWARDING_V6, forwards));
         }
-        ip.add(new PlannedResource<>(new IpResource.Device(config.ownDevice()), reason));
+        ip.add(new PlannedResource<>(new IpResource.FabricDevice(config.ownDevice()), reason));
         filter.add(
                 new PlannedResource<>(
                         new FilterResource.FixedRules(
@@ -219,7 +219,7 @@ record BaseNodePlan(
         var tunnelled = new TreeSet<>(payload.clusterCidrs());
         tunnelled.add(payload.fabricCidr());
         for (var cidr : config.supported(tunnelled)) {
-            ip.add(new PlannedResource<>(new IpResource.BypassRule(cidr), reason));
+            ip.add(new PlannedResource<>(new IpResource.ForeignRuleBypass(cidr), reason));
             ip.add(
                     new PlannedResource<>(
                             Rule.toMain(cidr, HostNetworkSettings.LAST_PRIORITY), reason));
@@ -259,7 +259,9 @@ record BaseNodePlan(
                         .filter(cidr -> cidr.probeAddress() != null)
                         .collect(Collectors.toCollection(TreeSet::new));
         if (!probed.isEmpty()) {
-            ip.add(new PlannedResource<>(new IpResource.ProbePod(config.bridge(), probed), reason));
+            ip.add(
+                    new PlannedResource<>(
+                            new IpResource.ProbeNetns(config.bridge(), probed), reason));
         }
         for (var pods : podCidrs) {
             ip.add(new PlannedResource<>(new IpResource.Address(pods.gateway(), device), reason));
@@ -271,7 +273,7 @@ record BaseNodePlan(
                 if (other.isV6() == pods.isV6()) {
                     filter.add(
                             new PlannedResource<>(
-                                    new FilterResource.AllowedPair(pods, other), reason));
+                                    new FilterResource.AllowedCidrPair(pods, other), reason));
                 }
             }
         }

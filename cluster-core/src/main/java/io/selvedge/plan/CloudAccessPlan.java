@@ -29,11 +29,15 @@ public record CloudAccessPlan(
         List<IpAddress> connectorAddresses,
         SortedMap<Cidr, List<IpAddress>> connectorsByPrefix,
         SortedMap<Cidr, List<IpAddress>> connectorsByRemotePrefix,
-        HostNat hosts) {
+        NodeAddressNatPlan hosts) {
 
     public static final CloudAccessPlan NONE =
             new CloudAccessPlan(
-                    List.of(), List.of(), new TreeMap<>(), new TreeMap<>(), HostNat.NONE);
+                    List.of(),
+                    List.of(),
+                    new TreeMap<>(),
+                    new TreeMap<>(),
+                    NodeAddressNatPlan.NONE);
 
     public CloudAccessPlan {
         gateways = List.copyOf(gateways);

@@ -9,7 +9,7 @@ import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.FilterResource.AllowedPair;
+import io.selvedge.plan.FilterResource.AllowedCidrPair;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.replication.trust.View;
 import io.selvedge.replication.trust.View.TrustedPayload;
@@ -90,8 +90,8 @@ final class CloudAccessPlanner {
             if (own.isEdge()) {
                 for (var here : own.podCidrs()) {
                     if (here.isV6() == there.isV6()) {
-                        put(fixed, new AllowedPair(here, there), reason);
-                        put(fixed, new AllowedPair(there, here), reason);
+                        put(fixed, new AllowedCidrPair(here, there), reason);
+                        put(fixed, new AllowedCidrPair(there, here), reason);
                     }
                 }
             } else if (own.isConnector() && cloud.usesForeignCni(own)) {
@@ -105,13 +105,13 @@ final class CloudAccessPlanner {
         var remotePods = new TreeSet<>(config.supported(cloud.pods()));
         connectors.forEach(grant -> remotePods.addAll(config.supported(grant.podCidrs())));
         var hosts =
-                new HostNat(
+                new NodeAddressNatPlan(
                         own.podCidrs(),
                         Cidr.merged(remotePods),
                         cloudGateways,
                         localGateways,
                         List.of(),
-                        HostNat.ApiServerRelay.NONE,
+                        NodeAddressNatPlan.ApiServerRelay.NONE,
                         new TreeSet<>());
         return new CloudAccessPlan(List.of(), List.of(), new TreeMap<>(), new TreeMap<>(), hosts);
     }
@@ -124,7 +124,7 @@ final class CloudAccessPlanner {
                 otherCni ? probeAddresses(connectors.stream()) : List.of(),
                 connectorsByPrefix.union(),
                 new TreeMap<>(),
-                new HostNat(
+                new NodeAddressNatPlan(
                         otherCni ? config.supported(cloud.pods()) : own.podCidrs(),
                         openEdges.merged(),
                         edgeGateways.union(),
@@ -170,15 +170,15 @@ final class CloudAccessPlanner {
         return edge == null ? Set.of() : Cidr.widest(config.supported(edge.podCidrs()));
     }
 
-    private HostNat.ApiServerRelay apiRelay() {
+    private NodeAddressNatPlan.ApiServerRelay apiRelay() {
         var gateways =
                 cloud.apiServers().keySet().stream()
                         .flatMap(server -> Cidr.gatewayFor(server, own.podCidrs()).stream())
                         .distinct()
                         .toList();
         return own.isConnector()
-                ? new HostNat.ApiServerRelay(gateways, cloud.apiServers())
-                : HostNat.ApiServerRelay.NONE;
+                ? new NodeAddressNatPlan.ApiServerRelay(gateways, cloud.apiServers())
+                : NodeAddressNatPlan.ApiServerRelay.NONE;
     }
 
     private void failClosed(Subject node, @Nullable TrustedPayload<NodeGrant> edge) {
@@ -232,7 +232,7 @@ final class CloudAccessPlanner {
     private List<NodeGrant> connectors(Plan plan, View view) {
         return listedConnectors.stream()
                 .flatMap(node -> Stream.ofNullable(plan.peers().get(node)))
-                .filter(peer -> peer.kind() == PeerPlan.Kind.CONNECTOR)
+                .filter(peer -> peer.kind() == PeerPlan.PeeringReason.CONNECTOR)
                 .map(peer -> grant(view, peer.peer()))
                 .toList();
     }

@@ -17,15 +17,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds the {@link ClusterSetResources} to the plan of a node whose cluster is or was in a cluster
- * set. The result depends only on the arguments, and is recomputed only if they change. Not
+ * Adds the {@link ClusterSetHostResources} to the plan of a node whose cluster is or was in a
+ * cluster set. The result depends only on the arguments, and is recomputed only if they change. Not
  * thread-safe.
  */
 final class ClusterSetPlanner {
     private final HostNetworkSettings config;
 
     private @Nullable Inputs inputs;
-    private @Nullable ClusterSetResources resources;
+    private @Nullable ClusterSetHostResources resources;
     private @Nullable Plan result;
     private IncrementalResourceUnion<IpResource> ip = new IncrementalResourceUnion<>();
     private IncrementalResourceUnion<FilterResource> filter = new IncrementalResourceUnion<>();
@@ -80,7 +80,7 @@ final class ClusterSetPlanner {
                         connectors,
                         routes);
         if (resources == null || !next.equals(inputs)) {
-            resources = new ClusterSetResources(next, config);
+            resources = new ClusterSetHostResources(next, config);
         }
         inputs = next;
         resources.update(view.grants());
@@ -101,7 +101,7 @@ final class ClusterSetPlanner {
         }
     }
 
-    private Plan merge(Plan plan, ClusterSetResources added) {
+    private Plan merge(Plan plan, ClusterSetHostResources added) {
         var allFilter = filter.of(plan.filter(), added.filter());
         for (var planned : Plan.ofType(plan.filter(), FixedRules.class)) {
             if (planned.resource() instanceof FixedRules rules) {

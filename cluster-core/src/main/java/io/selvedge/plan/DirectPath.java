@@ -29,19 +29,19 @@ record DirectPath(
      * @param port the UDP port at these addresses; 0 for the standard IKE ports
      * @param records the records from which the addresses are taken
      */
-    record PathEnd(
+    record NodePublicEndpoint(
             Subject node,
             String name,
             List<IpAddress> addresses,
             int port,
             List<String> records,
             @Nullable TrustedPayload<NatMapping> mapping) {
-        static PathEnd of(TunnelEnd end) {
+        static NodePublicEndpoint of(TunnelEnd end) {
             var grant = end.payload();
             var seen = end.observation();
             boolean observed =
                     seen != null && grant.reachablePort() == 0 && !seen.payload().behindNat();
-            return new PathEnd(
+            return new NodePublicEndpoint(
                     end.node(),
                     grant.name(),
                     grant.reachableAddresses(seen == null ? null : seen.payload()),
@@ -53,13 +53,13 @@ record DirectPath(
         }
 
         /** Returns the NAT mappings of this end and a remote end, both of which must be known. */
-        AlternatePaths.HolePunchMappings holePunchTo(PathEnd remote) {
-            return new AlternatePaths.HolePunchMappings(
+        TunnelFallbackOptions.HolePunchMappings holePunchTo(NodePublicEndpoint remote) {
+            return new TunnelFallbackOptions.HolePunchMappings(
                     Objects.requireNonNull(mapping).payload(),
                     Objects.requireNonNull(remote.mapping).payload());
         }
 
-        private DirectPath from(PathEnd initiator, String why) {
+        private DirectPath from(NodePublicEndpoint initiator, String why) {
             var at = addresses.stream().map(IpAddress::toString).collect(Collectors.joining(", "));
             var rule =
                     "%s is reachable at %s%s; %s"
@@ -77,7 +77,7 @@ record DirectPath(
     static @Nullable DirectPath withHolePunching(TunnelEnd a, TunnelEnd b) {
         return a.payload().site().equals(b.payload().site())
                 ? null
-                : withHolePunching(PathEnd.of(a), PathEnd.of(b));
+                : withHolePunching(NodePublicEndpoint.of(a), NodePublicEndpoint.of(b));
     }
 
     /**
@@ -86,7 +86,7 @@ record DirectPath(
      * external port is less predictable initiates, because the initiator must know the responder's
      * port, whereas the responder's NAT may accept any source port.
      */
-    static @Nullable DirectPath withHolePunching(PathEnd a, PathEnd b) {
+    static @Nullable DirectPath withHolePunching(NodePublicEndpoint a, NodePublicEndpoint b) {
         var mappingA = a.mapping();
         var mappingB = b.mapping();
         if (mappingA == null
@@ -125,13 +125,13 @@ record DirectPath(
      */
     static @Nullable DirectPath between(TunnelEnd a, TunnelEnd b) {
         if (!a.payload().site().equals(b.payload().site())) {
-            return toPublicEnd(PathEnd.of(a), PathEnd.of(b));
+            return toPublicEnd(NodePublicEndpoint.of(a), NodePublicEndpoint.of(b));
         }
         return a.node().compareTo(b.node()) <= 0 ? onLan(a, b) : onLan(b, a);
     }
 
     /** Returns the path to an end with a public address, or null if both are behind NAT. */
-    static @Nullable DirectPath toPublicEnd(PathEnd a, PathEnd b) {
+    static @Nullable DirectPath toPublicEnd(NodePublicEndpoint a, NodePublicEndpoint b) {
         boolean ordered = a.node().compareTo(b.node()) <= 0;
         var low = ordered ? a : b;
         var high = ordered ? b : a;
@@ -146,7 +146,7 @@ record DirectPath(
      * Returns the text "NAME is behind NAT". It uses the node's name instead of "this node",
      * because both ends of a tunnel must produce the same text.
      */
-    private static String behindNat(PathEnd end) {
+    private static String behindNat(NodePublicEndpoint end) {
         return end.name() + " is behind NAT";
     }
 

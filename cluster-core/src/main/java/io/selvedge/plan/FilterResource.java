@@ -143,8 +143,8 @@ public sealed interface FilterResource extends HostResource {
      * Allows packets from one prefix to another. Each pair covers one direction, so two nodes need
      * two pairs.
      */
-    record AllowedPair(Cidr source, Cidr destination) implements FilterResource {
-        public AllowedPair {
+    record AllowedCidrPair(Cidr source, Cidr destination) implements FilterResource {
+        public AllowedCidrPair {
             if (source.isV6() != destination.isV6()) {
                 throw new IllegalArgumentException(
                         "source "
@@ -161,16 +161,16 @@ public sealed interface FilterResource extends HostResource {
         }
 
         /** Returns the pair for the opposite direction. */
-        AllowedPair reversed() {
-            return new AllowedPair(/* source= */ destination, /* destination= */ source);
+        AllowedCidrPair reversed() {
+            return new AllowedCidrPair(/* source= */ destination, /* destination= */ source);
         }
 
         /** Returns the pairs of a filter that have the given source, which are adjacent. */
-        public static List<AllowedPair> from(
+        public static List<AllowedCidrPair> from(
                 Cidr source, PersistentSortedMap<String, PlannedResource<FilterResource>> filter) {
-            var pairs = new ArrayList<AllowedPair>();
+            var pairs = new ArrayList<AllowedCidrPair>();
             for (var planned : filter.tailMap(key(source.toString(), "")).values()) {
-                if (!(planned.resource() instanceof AllowedPair pair
+                if (!(planned.resource() instanceof AllowedCidrPair pair
                         && pair.source.equals(source))) {
                     break;
                 }
@@ -195,7 +195,7 @@ public sealed interface FilterResource extends HostResource {
 
     /**
      * A cluster CIDR that the filter protects. Packets to or from it pass only if a {@link
-     * AllowedPair} allows them, and never outside a tunnel.
+     * AllowedCidrPair} allows them, and never outside a tunnel.
      */
     record ClusterCidr(Cidr cidr) implements FilterResource {
         @Override
@@ -219,7 +219,7 @@ public sealed interface FilterResource extends HostResource {
      * A prefix of the host's own network that overlaps a prefix of the fabric. The host may
      * exchange traffic with it outside the tunnels.
      */
-    record UnderlayPrefix(Cidr cidr) implements FilterResource {
+    record OverlappingUnderlayPrefix(Cidr cidr) implements FilterResource {
         @Override
         public String key() {
             return "underlay " + cidr;
@@ -231,7 +231,7 @@ public sealed interface FilterResource extends HostResource {
      * allocated pod or fabric addresses. Both the host and its pods may exchange traffic with the
      * prefix outside the tunnels.
      */
-    record LanPrefix(Cidr cidr) implements FilterResource {
+    record UnallocatedLanOverlap(Cidr cidr) implements FilterResource {
         @Override
         public String key() {
             return "lan " + cidr;

@@ -134,7 +134,7 @@ final class IncrementalPeerPlanner {
             }
             return;
         }
-        boolean needsEndpoints = peering.kind() != PeerPlan.Kind.CONNECTOR;
+        boolean needsEndpoints = peering.kind() != PeerPlan.PeeringReason.CONNECTOR;
         var inputs =
                 new Inputs(
                         peering,

@@ -43,7 +43,7 @@ public sealed interface IpResource extends HostResource {
      * Selvedge's own network device: a bridge without ports that is up. It only has addresses
      * assigned and does not forward traffic.
      */
-    record Device(String name) implements IpResource {
+    record FabricDevice(String name) implements IpResource {
         @Override
         public String key() {
             return "device " + name;
@@ -64,7 +64,7 @@ public sealed interface IpResource extends HostResource {
      * Requires a {@link Rule#toMain} for the same prefix with {@link
      * HostNetworkSettings#LAST_PRIORITY}.
      */
-    record BypassRule(Cidr to) implements IpResource {
+    record ForeignRuleBypass(Cidr to) implements IpResource {
         @Override
         public String key() {
             return "precedence " + to;
@@ -435,8 +435,8 @@ public sealed interface IpResource extends HostResource {
      * the same path as pod traffic. It runs no container and has the {@link Cidr#probeAddress}
      * address of each local pod CIDR.
      */
-    record ProbePod(String bridge, SortedSet<Cidr> podCidrs) implements IpResource {
-        public ProbePod {
+    record ProbeNetns(String bridge, SortedSet<Cidr> podCidrs) implements IpResource {
+        public ProbeNetns {
             podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
         }
 

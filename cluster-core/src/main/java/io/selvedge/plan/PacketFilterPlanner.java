@@ -7,7 +7,7 @@ import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.AllowRulePlanner.LocalNodeProperties;
 import io.selvedge.plan.AllowRulePlanner.NodeWithCommunities;
-import io.selvedge.plan.FilterResource.AllowedPair;
+import io.selvedge.plan.FilterResource.AllowedCidrPair;
 import io.selvedge.plan.ViewDiff.Changes;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
@@ -98,7 +98,7 @@ final class PacketFilterPlanner {
             var grant = before.grant(node);
             for (var cidr : grant == null ? Set.<Cidr>of() : grant.payload().podCidrs()) {
                 // A pair exists in both directions or not at all, and no two nodes share a CIDR.
-                for (var pair : AllowedPair.from(cidr, filter)) {
+                for (var pair : AllowedCidrPair.from(cidr, filter)) {
                     changes.put(pair.key(), null);
                     changes.put(pair.reversed().key(), null);
                 }

@@ -24,14 +24,14 @@ import org.jspecify.annotations.Nullable;
 public record PeerPlan(
         Subject peer,
         String name,
-        Kind kind,
+        PeeringReason kind,
         IpAddress address,
         List<IpAddress> pods,
         PathType via,
         @Nullable Connection connection,
         List<Route> routes,
         PlanReason reason,
-        AlternatePaths alternates) {
+        TunnelFallbackOptions alternates) {
     public PeerPlan {
         pods = List.copyOf(pods);
         routes = List.copyOf(routes);
@@ -57,12 +57,13 @@ public record PeerPlan(
                 : udp.withRemote(udp.remoteAddresses(), alternates.assigned().mainPort());
     }
 
-    PeerPlan with(Connection newConnection, AlternatePaths newAlternates) {
+    PeerPlan with(Connection newConnection, TunnelFallbackOptions newAlternates) {
         return new PeerPlan(
                 peer, name, kind, address, pods, via, newConnection, routes, reason, newAlternates);
     }
 
-    PeerPlan withConnection(Connection newConnection, String why, AlternatePaths newAlternates) {
+    PeerPlan withConnection(
+            Connection newConnection, String why, TunnelFallbackOptions newAlternates) {
         return new PeerPlan(
                 peer,
                 name,
@@ -89,7 +90,7 @@ public record PeerPlan(
     }
 
     /** The reason why two nodes are peers. */
-    public enum Kind {
+    public enum PeeringReason {
         /**
          * One of the nodes is a connector. This tunnel is always planned, and it also serves as the
          * relay.
@@ -129,7 +130,7 @@ public record PeerPlan(
     }
 
     public boolean isRemoteEdge() {
-        return kind == Kind.REMOTE_EDGE;
+        return kind == PeeringReason.REMOTE_EDGE;
     }
 
     /** Returns the route to the probed {@link #address}, or null if no tunnel is planned. */

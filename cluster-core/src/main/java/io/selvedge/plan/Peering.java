@@ -3,7 +3,7 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Payload.Community;
-import io.selvedge.plan.PeerPlan.Kind;
+import io.selvedge.plan.PeerPlan.PeeringReason;
 import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -14,19 +14,21 @@ import org.jspecify.annotations.Nullable;
  * @param community the alphabetically first Community that both nodes are members of; null for
  *     other kinds of peering
  */
-record Peering(Kind kind, @Nullable TrustedPayload<Community> community) {
-    static final Peering CONNECTOR = new Peering(Kind.CONNECTOR, null);
-    static final Peering BACKBONE = new Peering(Kind.BACKBONE, null);
+record Peering(PeeringReason kind, @Nullable TrustedPayload<Community> community) {
+    static final Peering CONNECTOR = new Peering(PeeringReason.CONNECTOR, null);
+    static final Peering BACKBONE = new Peering(PeeringReason.BACKBONE, null);
 
     static Peering of(TrustedPayload<Community> community) {
-        return new Peering(Kind.COMMUNITY, community);
+        return new Peering(PeeringReason.COMMUNITY, community);
     }
 
     String rule() {
         if (community != null) {
             return "community " + community.payload().name();
         }
-        return kind == Kind.CONNECTOR ? "every node peers with the connectors" : "control backbone";
+        return kind == PeeringReason.CONNECTOR
+                ? "every node peers with the connectors"
+                : "control backbone";
     }
 
     /** Returns the records that establish this peering, apart from the grants of the two nodes. */

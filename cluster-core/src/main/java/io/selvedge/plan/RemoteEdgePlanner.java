@@ -262,14 +262,14 @@ final class RemoteEdgePlanner {
                 Subject edge,
                 TrafficSelectors selectors,
                 @Nullable Connection connection,
-                AlternatePaths.@Nullable HolePunchMappings punch,
+                TunnelFallbackOptions.@Nullable HolePunchMappings punch,
                 PlanReason reason) {
             edges.put(
                     edge,
                     new PeerPlan(
                             edge,
                             identity(edge),
-                            PeerPlan.Kind.REMOTE_EDGE,
+                            PeerPlan.PeeringReason.REMOTE_EDGE,
                             selectors.remote().stream()
                                     .min(Comparator.comparing(Cidr::isV6))
                                     .orElseThrow()
@@ -279,7 +279,7 @@ final class RemoteEdgePlanner {
                             connection,
                             connection == null ? List.of() : routes(edge, selectors),
                             reason,
-                            new AlternatePaths(
+                            new TunnelFallbackOptions(
                                     false, punch, 0, null, null, false, List.of(), List.of())));
         }
 
@@ -317,10 +317,11 @@ final class RemoteEdgePlanner {
         }
     }
 
-    private static DirectPath.PathEnd end(Subject edge, TrustedPayload<ExportedEdge> record) {
+    private static DirectPath.NodePublicEndpoint end(
+            Subject edge, TrustedPayload<ExportedEdge> record) {
         var described = record.payload();
         var mapping = described.mapping();
-        return new DirectPath.PathEnd(
+        return new DirectPath.NodePublicEndpoint(
                 edge,
                 edge.cluster() + "." + edge.uid(),
                 described.publicAddresses(),

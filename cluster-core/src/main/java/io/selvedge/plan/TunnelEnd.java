@@ -6,7 +6,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.Payload.Endpoint;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Payload.Observation;
+import io.selvedge.model.Payload.ObservedNatEndpoint;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.trust.View;
 import io.selvedge.replication.trust.View.TrustedPayload;
@@ -23,7 +23,7 @@ record TunnelEnd(
         Subject node,
         TrustedPayload<NodeGrant> grant,
         @Nullable TrustedPayload<Endpoint> endpoint,
-        @Nullable TrustedPayload<Observation> observation,
+        @Nullable TrustedPayload<ObservedNatEndpoint> observation,
         @Nullable TrustedPayload<NatMapping> mapping,
         List<Subject> connectors) {
     /**

@@ -8,8 +8,8 @@ import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.TrafficSelectors;
-import io.selvedge.plan.PeerPlan.Kind;
 import io.selvedge.plan.PeerPlan.PathType;
+import io.selvedge.plan.PeerPlan.PeeringReason;
 import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -61,7 +61,7 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
         int port = configuredPort == 0 || !initiator ? Connection.IKE_PORT : configuredPort;
         var assigned =
                 fabric.ports().workers() && !mesh
-                        ? new AlternatePaths.IkeWorkerAssignment(
+                        ? new TunnelFallbackOptions.IkeWorkerAssignment(
                                 IkeWorkerDaemon.of(
                                         (initiator ? here : there).payload().fabricAddress()),
                                 port)
@@ -69,7 +69,7 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
         List<IpAddress> addresses =
                 initiator ? fabric.connectors().getOrDefault(there.node(), List.of()) : List.of();
         var target =
-                new Target(
+                new RemoteTunnelEndpoint(
                         addresses,
                         assigned != null && initiator ? assigned.worker().port() : port,
                         !addresses.isEmpty());
@@ -97,7 +97,7 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
                 connection,
                 routes(here, isConnector(here) ? remote : all, config.relayDevice()),
                 new PlanReason(peering.rule(), records),
-                new AlternatePaths(
+                new TunnelFallbackOptions(
                         usesOtherConnector,
                         null,
                         fabric.ports().tcp(),
@@ -120,7 +120,7 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
             TunnelEnd there,
             SortedSet<Cidr> remote) {
         var records = new LinkedHashSet<>(peering.records());
-        boolean community = peering.kind() == Kind.COMMUNITY;
+        boolean community = peering.kind() == PeeringReason.COMMUNITY;
         if (!community) {
             records.addAll(List.of(here.grant().record(), there.grant().record()));
         }
@@ -141,19 +141,20 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
                     null,
                     List.of(),
                     reason,
-                    new AlternatePaths(
+                    new TunnelFallbackOptions(
                             false, null, 0, null, null, false, edgeRelayRoutes, List.of()));
         }
         boolean initiator = path.initiator().equals(here.node());
         var target =
                 initiator
-                        ? new Target(path.addresses(), path.port(), true)
-                        : new Target(List.of(), Connection.IKE_PORT, false);
+                        ? new RemoteTunnelEndpoint(path.addresses(), path.port(), true)
+                        : new RemoteTunnelEndpoint(List.of(), Connection.IKE_PORT, false);
         var transit = community && plain != null ? transitSelectors(here, there) : null;
         var punch =
                 plain != null
                         ? null
-                        : DirectPath.PathEnd.of(here).holePunchTo(DirectPath.PathEnd.of(there));
+                        : DirectPath.NodePublicEndpoint.of(here)
+                                .holePunchTo(DirectPath.NodePublicEndpoint.of(there));
         records.addAll(path.reason().records());
         return peer(
                 peering.kind(),
@@ -164,7 +165,7 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
                         .withTransit(transit),
                 routes,
                 new PlanReason(peering.rule() + "; " + path.reason().rule(), List.copyOf(records)),
-                new AlternatePaths(
+                new TunnelFallbackOptions(
                         false,
                         punch,
                         0,
@@ -201,10 +202,13 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
     }
 
     /** The remote addresses and port of a tunnel. The address list is empty on the responder. */
-    private record Target(List<IpAddress> addresses, int port, boolean initiator) {}
+    private record RemoteTunnelEndpoint(List<IpAddress> addresses, int port, boolean initiator) {}
 
     private static Connection connection(
-            TunnelEnd here, TunnelEnd there, Target target, TrafficSelectors selectors) {
+            TunnelEnd here,
+            TunnelEnd there,
+            RemoteTunnelEndpoint target,
+            TrafficSelectors selectors) {
         return new Connection(
                 here.payload().name(),
                 here.payload().ikeKey(),
@@ -218,20 +222,20 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
     }
 
     private PeerPlan peer(
-            Kind kind,
+            PeeringReason kind,
             TunnelEnd here,
             TunnelEnd there,
             PathType via,
             @Nullable Connection connection,
             List<Route> routes,
             PlanReason reason,
-            AlternatePaths alternates) {
+            TunnelFallbackOptions alternates) {
         return new PeerPlan(
                 there.node(),
                 there.payload().name(),
                 kind,
                 there.payload().fabricAddress(),
-                kind == Kind.BACKBONE || here.payload().isIsolatedFrom(there.payload())
+                kind == PeeringReason.BACKBONE || here.payload().isIsolatedFrom(there.payload())
                         ? List.of()
                         : settings.payload().cloud().probeAddresses(there.payload()),
                 via,

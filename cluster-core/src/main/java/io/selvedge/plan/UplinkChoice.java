@@ -74,7 +74,7 @@ public record UplinkChoice(
      * Returns the plan with its tunnels moved to the selected uplinks. Returns the same plan if the
      * host's routes already give that result.
      */
-    public Plan applyTo(Plan plan, HostNetwork host) {
+    public Plan applyTo(Plan plan, UnderlayPrefixesAndRoutes host) {
         if (selected.isEmpty() && managed.isEmpty() && !exhausted) {
             return plan;
         }
@@ -142,7 +142,7 @@ public record UplinkChoice(
      * Returns whether traffic to the peer uses a default route, as far as the local node can
      * determine.
      */
-    public static boolean usesDefaultRoute(PeerPlan peer, HostNetwork host) {
+    public static boolean usesDefaultRoute(PeerPlan peer, UnderlayPrefixesAndRoutes host) {
         var connection = peer.overUdp();
         return peer.via() != PeerPlan.PathType.LAN
                 && (connection == null

@@ -4,7 +4,7 @@ package io.selvedge.report;
 
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
-import io.selvedge.model.Report.Gap;
+import io.selvedge.model.Report.LostReportsPlaceholder;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.ReportMessage;
 import java.time.Instant;
@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores a node's reports until the authority acknowledges them. Reports have consecutive sequence
- * numbers, and a report that has to be dropped is replaced by a {@link Gap}. When space runs out,
- * telemetry is dropped before decisions.
+ * numbers, and a report that has to be dropped is replaced by a {@link LostReportsPlaceholder}.
+ * When space runs out, telemetry is dropped before decisions.
  *
  * <p>A sequence number is used only once per epoch. After a start from a file that may have lost
  * data, the outbox requests a new epoch, learns which reports of the previous epoch were accepted,
@@ -125,7 +125,10 @@ public final class Outbox {
      * Records a gap for reports that were dropped for lack of space before they reached the outbox.
      */
     public void missed(long count, Instant now) {
-        add(new Gap(Gap.LossCause.NO_ROOM, count, clock.last()), now);
+        add(
+                new LostReportsPlaceholder(
+                        LostReportsPlaceholder.LossCause.NO_ROOM, count, clock.last()),
+                now);
         dropped += count;
     }
 
@@ -140,7 +143,7 @@ public final class Outbox {
             if (next.first() <= written) {
                 break;
             }
-            lines.addFirst(new OutboxLine.Entry(epoch, next.first(), next.timestamped()));
+            lines.addFirst(new OutboxLine.ReportLine(epoch, next.first(), next.timestamped()));
         }
         boolean ackDue =
                 base > baseWritten
@@ -276,8 +279,8 @@ public final class Outbox {
     }
 
     private static boolean isLostDisk(StoredReport first) {
-        return first.timestamped().report() instanceof Gap gap
-                && gap.reason() == Gap.LossCause.DISK;
+        return first.timestamped().report() instanceof LostReportsPlaceholder gap
+                && gap.reason() == LostReportsPlaceholder.LossCause.DISK;
     }
 
     private void trim() {
@@ -322,7 +325,7 @@ public final class Outbox {
         for (var each : reports) {
             long entryEpoch =
                     epoch == 0 && each.first() <= previousEpochLast ? previousEpoch : epoch;
-            lines.add(new OutboxLine.Entry(entryEpoch, each.first(), each.timestamped()));
+            lines.add(new OutboxLine.ReportLine(entryEpoch, each.first(), each.timestamped()));
         }
         return List.copyOf(lines);
     }

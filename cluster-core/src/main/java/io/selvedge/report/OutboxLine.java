@@ -22,7 +22,7 @@ public sealed interface OutboxLine {
         return switch (this) {
             case Header(long epoch, long last, var hlc) ->
                     isInRange(epoch) && isInRange(last) && isInRange(hlc.millis());
-            case Entry(long epoch, long number, var timestamped) ->
+            case ReportLine(long epoch, long number, var timestamped) ->
                     isInRange(epoch)
                             && isInRange(number)
                             && number > 0
@@ -41,7 +41,7 @@ public sealed interface OutboxLine {
         for (int i = 0; i < lines.size(); i++) {
             switch (lines.get(i)) {
                 case Header head -> last = head.last();
-                case Entry(_, long number, var timestamped) -> {
+                case ReportLine(_, long number, var timestamped) -> {
                     if (number > last + 1) {
                         return i;
                     }
@@ -74,7 +74,8 @@ public sealed interface OutboxLine {
      * A line that stores one report with its sequence number. {@code epoch} is the run of sequence
      * numbers that the report belongs to, or 0 if the gateway has not assigned one yet.
      */
-    record Entry(long epoch, long number, TimestampedReport timestamped) implements OutboxLine {}
+    record ReportLine(long epoch, long number, TimestampedReport timestamped)
+            implements OutboxLine {}
 
     /** Records that all reports of the epoch up to this sequence number were acknowledged. */
     record Acknowledged(long epoch, long upTo) implements OutboxLine {}

@@ -3,7 +3,7 @@
 package io.selvedge.report;
 
 import io.selvedge.model.Report;
-import io.selvedge.model.Report.Inventory;
+import io.selvedge.model.Report.PlannedPeerRange;
 import io.selvedge.model.Subject;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,18 +30,19 @@ final class PeerListChunker {
         return all;
     }
 
-    static Inventory chunkAfter(@Nullable Subject after, SortedMap<Subject, ?> peers) {
+    static PlannedPeerRange chunkAfter(@Nullable Subject after, SortedMap<Subject, ?> peers) {
         var chunk = new TreeSet<Subject>();
         int chars = 0;
         for (var peer : (after == null ? peers : peers.tailMap(after)).keySet()) {
             chars += peer.toString().length();
-            if (chunk.size() == Inventory.PEERS_MAX || (!chunk.isEmpty() && chars > CHARS_MAX)) {
-                return new Inventory(after, chunk, false);
+            if (chunk.size() == PlannedPeerRange.PEERS_MAX
+                    || (!chunk.isEmpty() && chars > CHARS_MAX)) {
+                return new PlannedPeerRange(after, chunk, false);
             }
             if (!peer.equals(after)) {
                 chunk.add(peer);
             }
         }
-        return new Inventory(after, chunk, true);
+        return new PlannedPeerRange(after, chunk, true);
     }
 }

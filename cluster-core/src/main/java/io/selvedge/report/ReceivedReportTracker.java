@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
-import io.selvedge.model.Report.Gap;
+import io.selvedge.model.Report.LostReportsPlaceholder;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.FromNode;
@@ -63,11 +63,11 @@ public record ReceivedReportTracker(
      * @param missing the sequence numbers before the batch that will never arrive; null if there
      *     are none
      */
-    public record Accepted(
+    public record BatchAcceptResult(
             ReceivedReportTracker next,
             @Nullable MissingRange missing,
             List<NumberedReport> fresh) {
-        public Accepted {
+        public BatchAcceptResult {
             fresh = List.copyOf(fresh);
         }
     }
@@ -124,7 +124,7 @@ public record ReceivedReportTracker(
      * Accepts the new reports in a batch. If there are none, the result's {@code next} is this
      * inbox.
      */
-    public Accepted accept(Batch batch) {
+    public BatchAcceptResult accept(Batch batch) {
         return accept(batch, Integer.MAX_VALUE);
     }
 
@@ -132,9 +132,9 @@ public record ReceivedReportTracker(
      * Accepts at most the given number of new reports from a batch. The node will retransmit the
      * rest.
      */
-    public Accepted accept(Batch batch, int limit) {
+    public BatchAcceptResult accept(Batch batch, int limit) {
         if (batch.epoch() < epoch) {
-            return new Accepted(this, null, List.of());
+            return new BatchAcceptResult(this, null, List.of());
         }
         long accepted = lastAccepted(batch.epoch());
         var missing =
@@ -145,7 +145,7 @@ public record ReceivedReportTracker(
         var fresh = new ArrayList<NumberedReport>();
         long number = batch.first();
         if (number > position + 1) {
-            return new Accepted(this, null, List.of());
+            return new BatchAcceptResult(this, null, List.of());
         }
         for (var reported : batch.reports()) {
             if (fresh.size() >= limit) {
@@ -162,8 +162,8 @@ public record ReceivedReportTracker(
             number = last + 1;
         }
         return fresh.isEmpty()
-                ? new Accepted(this, null, List.of())
-                : new Accepted(acceptedUpTo(batch.epoch(), position), missing, fresh);
+                ? new BatchAcceptResult(this, null, List.of())
+                : new BatchAcceptResult(acceptedUpTo(batch.epoch(), position), missing, fresh);
     }
 
     /**
@@ -171,8 +171,8 @@ public record ReceivedReportTracker(
      * accepted.
      */
     private static NumberedReport rest(TimestampedReport reported, long accepted, long last) {
-        var gap = (Gap) reported.report();
-        var rest = new Gap(gap.reason(), last - accepted, gap.since());
+        var gap = (LostReportsPlaceholder) reported.report();
+        var rest = new LostReportsPlaceholder(gap.reason(), last - accepted, gap.since());
         return new NumberedReport(
                 accepted + 1, new TimestampedReport(reported.at(), reported.hlc(), rest));
     }

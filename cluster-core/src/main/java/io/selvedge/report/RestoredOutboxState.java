@@ -3,7 +3,7 @@
 package io.selvedge.report;
 
 import io.selvedge.model.HybridTimestamp;
-import io.selvedge.model.Report.Gap;
+import io.selvedge.model.Report.LostReportsPlaceholder;
 import io.selvedge.model.TimestampedReport;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -50,7 +50,7 @@ record RestoredOutboxState(
             for (var line : lines) {
                 switch (line) {
                     case OutboxLine.Header head -> head(head);
-                    case OutboxLine.Entry(long epoch, long number, var timestamped) ->
+                    case OutboxLine.ReportLine(long epoch, long number, var timestamped) ->
                             entry(epoch, StoredReport.of(number, timestamped));
                     case OutboxLine.Acknowledged(long epoch, long upTo) ->
                             acknowledged(epoch, upTo);
@@ -73,7 +73,11 @@ record RestoredOutboxState(
             }
             if ((hasHead || !reports.isEmpty()) && next.first() > last + 1) {
                 var before = justBefore(next.hlc());
-                var lost = new Gap(Gap.LossCause.DISK, next.first() - last - 1, before);
+                var lost =
+                        new LostReportsPlaceholder(
+                                LostReportsPlaceholder.LossCause.DISK,
+                                next.first() - last - 1,
+                                before);
                 reports.add(
                         StoredReport.of(
                                 last + 1,
@@ -118,7 +122,7 @@ record RestoredOutboxState(
                                 0, highest, highestLast, last, hlc, new ArrayList<>(reports));
             }
             var clock = new HybridClock(hlc);
-            var lost = new Gap(Gap.LossCause.DISK, 1, hlc);
+            var lost = new LostReportsPlaceholder(LostReportsPlaceholder.LossCause.DISK, 1, hlc);
             reports.add(
                     StoredReport.of(last + 1, new TimestampedReport(now, clock.next(now), lost)));
             return new RestoredOutboxState(

@@ -3,8 +3,8 @@
 package io.selvedge.report;
 
 import io.selvedge.model.Backoff;
-import io.selvedge.paths.PathEstimator;
 import io.selvedge.paths.PathQuality;
+import io.selvedge.paths.PathRttLossEstimator;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.Throttle;
 import io.selvedge.wire.ReportMessage;
@@ -29,7 +29,7 @@ final class SendWindow {
     private final Deque<InFlightBatch> inFlight = new ArrayDeque<>();
     private final Throttle rateLimiter;
     private final JournalQuota quota = JournalQuota.forSender();
-    private final PathEstimator path = new PathEstimator();
+    private final PathRttLossEstimator path = new PathRttLossEstimator();
 
     /** The time since which an acknowledgement is awaited. */
     private long waitingSince;

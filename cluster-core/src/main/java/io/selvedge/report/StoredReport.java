@@ -4,7 +4,7 @@ package io.selvedge.report;
 
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
-import io.selvedge.model.Report.Gap;
+import io.selvedge.model.Report.LostReportsPlaceholder;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.ReportCodec;
 
@@ -32,7 +32,7 @@ record StoredReport(long first, TimestampedReport timestamped, int size) {
     }
 
     boolean isGap() {
-        return timestamped.report() instanceof Gap;
+        return timestamped.report() instanceof LostReportsPlaceholder;
     }
 
     /** Returns a copy that starts at a different sequence number. */
@@ -44,19 +44,27 @@ record StoredReport(long first, TimestampedReport timestamped, int size) {
     StoredReport asGap() {
         return isGap()
                 ? this
-                : of(first, withReport(new Gap(Gap.LossCause.NO_ROOM, 1, timestamped.hlc())));
+                : of(
+                        first,
+                        withReport(
+                                new LostReportsPlaceholder(
+                                        LostReportsPlaceholder.LossCause.NO_ROOM,
+                                        1,
+                                        timestamped.hlc())));
     }
 
     /** Merges this gap with the directly following gap. */
     StoredReport mergedWith(StoredReport next) {
-        var gap = (Gap) timestamped.report();
+        var gap = (LostReportsPlaceholder) timestamped.report();
         long numbers = gap.numbers() + next.timestamped.report().numbers();
-        return of(first, next.withReport(new Gap(gap.reason(), numbers, gap.since())));
+        return of(
+                first,
+                next.withReport(new LostReportsPlaceholder(gap.reason(), numbers, gap.since())));
     }
 
     boolean canMergeWith(StoredReport next) {
-        return timestamped.report() instanceof Gap gap
-                && next.timestamped.report() instanceof Gap other
+        return timestamped.report() instanceof LostReportsPlaceholder gap
+                && next.timestamped.report() instanceof LostReportsPlaceholder other
                 && gap.reason() == other.reason();
     }
 
@@ -64,8 +72,10 @@ record StoredReport(long first, TimestampedReport timestamped, int size) {
      * Returns the part of this gap after the given sequence number, which must be within the gap.
      */
     StoredReport remainderAfter(long number) {
-        var gap = (Gap) timestamped.report();
-        return of(number + 1, withReport(new Gap(gap.reason(), last() - number, gap.since())));
+        var gap = (LostReportsPlaceholder) timestamped.report();
+        return of(
+                number + 1,
+                withReport(new LostReportsPlaceholder(gap.reason(), last() - number, gap.since())));
     }
 
     HybridTimestamp hlc() {

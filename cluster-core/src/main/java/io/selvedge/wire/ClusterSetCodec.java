@@ -34,24 +34,27 @@ final class ClusterSetCodec {
     static ClusterMembershipProto membership(ClusterSetMembership membership) {
         return ClusterMembershipProto.newBuilder()
                 .setHost(membership.host())
-                .setHostRoot(WireFields.string(membership.hostRoot().bytes()))
+                .setHostRoot(ProtobufFieldConverter.string(membership.hostRoot().bytes()))
                 .setActive(membership.active())
                 .setGeneration(membership.generation())
-                .addAllRetainedCidrs(WireFields.cidrs(membership.retainedCidrs()))
-                .addAllAllowedCidrs(WireFields.cidrs(membership.allowedCidrs()))
-                .addAllNodeCidrs(WireFields.cidrs(membership.nodeCidrs()))
+                .addAllRetainedCidrs(ProtobufFieldConverter.cidrs(membership.retainedCidrs()))
+                .addAllAllowedCidrs(ProtobufFieldConverter.cidrs(membership.allowedCidrs()))
+                .addAllNodeCidrs(ProtobufFieldConverter.cidrs(membership.nodeCidrs()))
                 .build();
     }
 
     static Payload membership(ClusterMembershipProto proto) throws MalformedRecordException {
         return new ClusterSetMembership(
-                WireFields.name("membership.host", proto.getHost()),
+                ProtobufFieldConverter.name("membership.host", proto.getHost()),
                 new RecordPublicKey(
-                        WireFields.bytes("membership.host_root", proto.getHostRoot(), 32)),
+                        ProtobufFieldConverter.bytes(
+                                "membership.host_root", proto.getHostRoot(), 32)),
                 proto.getActive(),
-                WireFields.cidrs("membership.retained_cidrs", proto.getRetainedCidrsList()),
-                WireFields.cidrs("membership.allowed_cidrs", proto.getAllowedCidrsList()),
-                WireFields.cidrs("membership.node_cidrs", proto.getNodeCidrsList()),
+                ProtobufFieldConverter.cidrs(
+                        "membership.retained_cidrs", proto.getRetainedCidrsList()),
+                ProtobufFieldConverter.cidrs(
+                        "membership.allowed_cidrs", proto.getAllowedCidrsList()),
+                ProtobufFieldConverter.cidrs("membership.node_cidrs", proto.getNodeCidrsList()),
                 proto.getGeneration());
     }
 
@@ -59,11 +62,13 @@ final class ClusterSetCodec {
         var proto =
                 ClusterAdmissionProto.newBuilder()
                         .setName(admission.name())
-                        .setRoot(WireFields.string(admission.root().bytes()))
-                        .addAllPodCidrs(WireFields.cidrs(admission.podCidrs()))
-                        .addAllReservedCidrs(WireFields.cidrs(admission.reservedCidrs()))
-                        .addAllRetainedCidrs(WireFields.cidrs(admission.retainedCidrs()))
-                        .setControlCidr(WireFields.cidr(admission.controlCidr()))
+                        .setRoot(ProtobufFieldConverter.string(admission.root().bytes()))
+                        .addAllPodCidrs(ProtobufFieldConverter.cidrs(admission.podCidrs()))
+                        .addAllReservedCidrs(
+                                ProtobufFieldConverter.cidrs(admission.reservedCidrs()))
+                        .addAllRetainedCidrs(
+                                ProtobufFieldConverter.cidrs(admission.retainedCidrs()))
+                        .setControlCidr(ProtobufFieldConverter.cidr(admission.controlCidr()))
                         .addAllExportNamespaces(admission.exportNamespaces())
                         .setRemoved(admission.removed())
                         .setLeft(admission.left())
@@ -81,28 +86,34 @@ final class ClusterSetCodec {
     }
 
     static Payload admission(ClusterAdmissionProto proto) throws MalformedRecordException {
-        var root = new RecordPublicKey(WireFields.bytes("admission.root", proto.getRoot(), 32));
-        var pods = WireFields.cidrs("admission.pod_cidrs", proto.getPodCidrsList());
-        var reserved = WireFields.cidrs("admission.reserved_cidrs", proto.getReservedCidrsList());
-        var retained = WireFields.cidrs("admission.retained_cidrs", proto.getRetainedCidrsList());
-        var control = WireFields.cidr("admission.control_cidr", proto.getControlCidr());
+        var root =
+                new RecordPublicKey(
+                        ProtobufFieldConverter.bytes("admission.root", proto.getRoot(), 32));
+        var pods = ProtobufFieldConverter.cidrs("admission.pod_cidrs", proto.getPodCidrsList());
+        var reserved =
+                ProtobufFieldConverter.cidrs(
+                        "admission.reserved_cidrs", proto.getReservedCidrsList());
+        var retained =
+                ProtobufFieldConverter.cidrs(
+                        "admission.retained_cidrs", proto.getRetainedCidrsList());
+        var control = ProtobufFieldConverter.cidr("admission.control_cidr", proto.getControlCidr());
         var namespaces =
-                WireFields.set(
+                ProtobufFieldConverter.set(
                         "admission.export_namespaces",
                         proto.getExportNamespacesList(),
-                        WireFields::name);
+                        ProtobufFieldConverter::name);
         var communities = new TreeMap<String, SortedSet<String>>();
         for (var each : proto.getCommunitiesList()) {
             communities.put(
-                    WireFields.name("admission.communities.name", each.getName()),
-                    WireFields.set(
+                    ProtobufFieldConverter.name("admission.communities.name", each.getName()),
+                    ProtobufFieldConverter.set(
                             "admission.communities.members",
                             each.getMembersList(),
-                            WireFields::name));
+                            ProtobufFieldConverter::name));
         }
         var own = pairs("admission.translated_pod_cidrs", proto.getTranslatedPodCidrsList());
         var aliases = pairs("admission.aliases", proto.getAliasesList());
-        return WireFields.checked(
+        return ProtobufFieldConverter.checked(
                 "admission",
                 () ->
                         new ClusterSetAdmission(
@@ -124,8 +135,8 @@ final class ClusterSetCodec {
         return exposedByLocal.entrySet().stream()
                 .map(pair ->
                         PrefixPairProto.newBuilder()
-                                .setLocal(WireFields.cidr(pair.getKey()))
-                                .setExposed(WireFields.cidr(pair.getValue()))
+                                .setLocal(ProtobufFieldConverter.cidr(pair.getKey()))
+                                .setExposed(ProtobufFieldConverter.cidr(pair.getValue()))
                                 .build())
                 .toList();
     }
@@ -135,8 +146,8 @@ final class ClusterSetCodec {
         var exposedByLocal = new TreeMap<Cidr, Cidr>();
         for (var pair : protos) {
             exposedByLocal.put(
-                    WireFields.cidr(field + ".local", pair.getLocal()),
-                    WireFields.cidr(field + ".exposed", pair.getExposed()));
+                    ProtobufFieldConverter.cidr(field + ".local", pair.getLocal()),
+                    ProtobufFieldConverter.cidr(field + ".exposed", pair.getExposed()));
         }
         return exposedByLocal;
     }
@@ -146,16 +157,20 @@ final class ClusterSetCodec {
                 ClusterProfileProto.newBuilder()
                         .setZone(profile.zone())
                         .setRegion(profile.region())
-                        .addAllTrust(profile.trust().stream().map(WireFields::string).toList())
+                        .addAllTrust(
+                                profile.trust().stream()
+                                        .map(ProtobufFieldConverter::string)
+                                        .toList())
                         .setLeft(profile.left());
         for (var each : profile.connectors()) {
             proto.addConnectors(
                     ClusterConnectorProto.newBuilder()
                             .setName(each.name())
-                            .setRecordKey(WireFields.string(each.recordKey().bytes()))
-                            .setIkeKey(WireFields.string(each.ikeKey().spki()))
+                            .setRecordKey(ProtobufFieldConverter.string(each.recordKey().bytes()))
+                            .setIkeKey(ProtobufFieldConverter.string(each.ikeKey().spki()))
                             .setOffset(each.offset())
-                            .addAllPublicAddresses(WireFields.addresses(each.publicAddresses()))
+                            .addAllPublicAddresses(
+                                    ProtobufFieldConverter.addresses(each.publicAddresses()))
                             .setPublicPort(each.publicPort()));
         }
         profile.members()
@@ -163,26 +178,30 @@ final class ClusterSetCodec {
                         proto.addMembers(
                                 ClusterMemberProto.newBuilder()
                                         .setName(name)
-                                        .addAllPodCidrs(WireFields.cidrs(cidrs))));
+                                        .addAllPodCidrs(ProtobufFieldConverter.cidrs(cidrs))));
         return proto.build();
     }
 
     static Payload profile(ClusterProfileProto proto) throws MalformedRecordException {
-        var zone = WireFields.text("profile.zone", proto.getZone());
-        var region = WireFields.text("profile.region", proto.getRegion());
-        var trust = proto.getTrustList().stream().map(each -> WireFields.bytes(each)).toList();
+        var zone = ProtobufFieldConverter.text("profile.zone", proto.getZone());
+        var region = ProtobufFieldConverter.text("profile.region", proto.getRegion());
+        var trust =
+                proto.getTrustList().stream()
+                        .map(each -> ProtobufFieldConverter.bytes(each))
+                        .toList();
         var connectors =
-                WireFields.list(
+                ProtobufFieldConverter.list(
                         "profile.connectors",
                         proto.getConnectorsList(),
                         ClusterSetCodec::connector);
         var members = new TreeMap<String, SortedSet<Cidr>>();
         for (var each : proto.getMembersList()) {
             members.put(
-                    WireFields.name("profile.members.name", each.getName()),
-                    WireFields.cidrs("profile.members.pod_cidrs", each.getPodCidrsList()));
+                    ProtobufFieldConverter.name("profile.members.name", each.getName()),
+                    ProtobufFieldConverter.cidrs(
+                            "profile.members.pod_cidrs", each.getPodCidrsList()));
         }
-        return WireFields.checked(
+        return ProtobufFieldConverter.checked(
                 "profile",
                 () ->
                         new MemberClusterProfile(
@@ -193,17 +212,21 @@ final class ClusterSetCodec {
             String field, ClusterConnectorProto proto) throws MalformedRecordException {
         var key =
                 new RecordPublicKey(
-                        WireFields.bytes(field + ".record_key", proto.getRecordKey(), 32));
+                        ProtobufFieldConverter.bytes(
+                                field + ".record_key", proto.getRecordKey(), 32));
         var addresses =
-                WireFields.addresses(field + ".public_addresses", proto.getPublicAddressesList());
-        int port = WireFields.number(field + ".public_port", proto.getPublicPort(), 0, 0xffff);
-        return WireFields.checked(
+                ProtobufFieldConverter.addresses(
+                        field + ".public_addresses", proto.getPublicAddressesList());
+        int port =
+                ProtobufFieldConverter.number(
+                        field + ".public_port", proto.getPublicPort(), 0, 0xffff);
+        return ProtobufFieldConverter.checked(
                 field,
                 () ->
                         new MemberClusterProfile.Connector(
                                 proto.getName(),
                                 key,
-                                new IkeKey(WireFields.bytes(proto.getIkeKey())),
+                                new IkeKey(ProtobufFieldConverter.bytes(proto.getIkeKey())),
                                 proto.getOffset(),
                                 addresses,
                                 port));
@@ -247,11 +270,11 @@ final class ClusterSetCodec {
                         default -> RemoteClusterRoutes.State.DOWN;
                     };
             routes.put(
-                    WireFields.name("routes.cluster", each.getCluster()),
+                    ProtobufFieldConverter.name("routes.cluster", each.getCluster()),
                     new RemoteClusterRoutes.Route(
                             state,
-                            WireFields.text("routes.connector", each.getConnector()),
-                            WireFields.count("routes.since", each.getSince())));
+                            ProtobufFieldConverter.text("routes.connector", each.getConnector()),
+                            ProtobufFieldConverter.count("routes.since", each.getSince())));
         }
         return new RemoteClusterRoutes(routes);
     }

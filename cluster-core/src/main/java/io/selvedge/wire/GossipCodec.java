@@ -64,7 +64,7 @@ public final class GossipCodec {
                 case PUSH ->
                         new GossipMessage.Push(
                                 proto.getPush().getRecordsList().stream()
-                                        .map(WireFields::bytes)
+                                        .map(ProtobufFieldConverter::bytes)
                                         .toList());
                 case PULL -> pull(proto.getPull());
                 case DETOUR -> new GossipMessage.RelayFallbackNotice();
@@ -79,9 +79,9 @@ public final class GossipCodec {
     public static Bytes encode(Datagram datagram) {
         return Bytes.of(
                 DatagramProto.newBuilder()
-                        .setSender(WireFields.string(datagram.sender().bytes()))
-                        .setSignature(WireFields.string(datagram.signature()))
-                        .setBody(WireFields.string(datagram.body()))
+                        .setSender(ProtobufFieldConverter.string(datagram.sender().bytes()))
+                        .setSignature(ProtobufFieldConverter.string(datagram.signature()))
+                        .setBody(ProtobufFieldConverter.string(datagram.body()))
                         .build()
                         .toByteArray());
     }
@@ -90,10 +90,11 @@ public final class GossipCodec {
         try {
             var proto = DatagramProto.parseFrom(bytes.toArray());
             return new Datagram(
-                    new RecordPublicKey(WireFields.bytes("datagram.sender", proto.getSender(), 32)),
-                    WireFields.bytes(
+                    new RecordPublicKey(
+                            ProtobufFieldConverter.bytes("datagram.sender", proto.getSender(), 32)),
+                    ProtobufFieldConverter.bytes(
                             "datagram.signature", proto.getSignature(), RecordCodec.SIGNATURE_SIZE),
-                    WireFields.bytes(proto.getBody()));
+                    ProtobufFieldConverter.bytes(proto.getBody()));
         } catch (InvalidProtocolBufferException notProtobuf) {
             throw new MalformedRecordException(
                     "datagram", String.valueOf(notProtobuf.getMessage()));
@@ -105,7 +106,9 @@ public final class GossipCodec {
         return switch (message) {
             case GossipMessage.Summary summary -> proto.setSummary(summary(summary)).build();
             case GossipMessage.SummaryMatched(var digest) ->
-                    proto.setAgreed(AgreedProto.newBuilder().setDigest(WireFields.string(digest)))
+                    proto.setAgreed(
+                                    AgreedProto.newBuilder()
+                                            .setDigest(ProtobufFieldConverter.string(digest)))
                             .build();
             case GossipMessage.ReplicatedScopeList interests ->
                     proto.setInterests(interests(interests)).build();
@@ -117,7 +120,7 @@ public final class GossipCodec {
                                     PushProto.newBuilder()
                                             .addAllRecords(
                                                     records.stream()
-                                                            .map(WireFields::string)
+                                                            .map(ProtobufFieldConverter::string)
                                                             .toList()))
                             .build();
             case GossipMessage.RelayFallbackNotice _ ->
@@ -128,7 +131,7 @@ public final class GossipCodec {
                                             .setScope(scope.toString())
                                             .addAllSlots(
                                                     slots.stream()
-                                                            .map(WireFields::string)
+                                                            .map(ProtobufFieldConverter::string)
                                                             .toList()))
                             .build();
         };
@@ -136,16 +139,16 @@ public final class GossipCodec {
 
     private static SummaryProto summary(GossipMessage.Summary summary) {
         return SummaryProto.newBuilder()
-                .setInterests(WireFields.string(summary.interests()))
-                .setKnown(WireFields.string(summary.known()))
-                .setDigest(WireFields.string(summary.digest()))
+                .setInterests(ProtobufFieldConverter.string(summary.interests()))
+                .setKnown(ProtobufFieldConverter.string(summary.known()))
+                .setDigest(ProtobufFieldConverter.string(summary.digest()))
                 .build();
     }
 
     private static GossipMessage summary(SummaryProto proto) throws MalformedRecordException {
         var known = bound("summary.known", proto.getKnown(), GossipMessage.SHORT_SIZE);
         return new GossipMessage.Summary(
-                WireFields.bytes(
+                ProtobufFieldConverter.bytes(
                         "summary.interests", proto.getInterests(), GossipMessage.SHORT_SIZE),
                 known == null ? Bytes.EMPTY : known,
                 hash("summary.digest", proto.getDigest()));
@@ -154,17 +157,18 @@ public final class GossipCodec {
     private static InterestsProto interests(GossipMessage.ReplicatedScopeList interests) {
         return InterestsProto.newBuilder()
                 .setAll(interests.all())
-                .setWhole(WireFields.string(interests.whole()))
+                .setWhole(ProtobufFieldConverter.string(interests.whole()))
                 .setAfter(bound(interests.after()))
                 .setUpTo(bound(interests.upTo()))
-                .setHashes(WireFields.string(interests.hashes()))
+                .setHashes(ProtobufFieldConverter.string(interests.hashes()))
                 .build();
     }
 
     private static GossipMessage interests(InterestsProto proto) throws MalformedRecordException {
         return new GossipMessage.ReplicatedScopeList(
                 proto.getAll(),
-                WireFields.bytes("interests.whole", proto.getWhole(), GossipMessage.SHORT_SIZE),
+                ProtobufFieldConverter.bytes(
+                        "interests.whole", proto.getWhole(), GossipMessage.SHORT_SIZE),
                 bound("interests.after", proto.getAfter(), GossipMessage.SHORT_SIZE),
                 bound("interests.up_to", proto.getUpTo(), GossipMessage.SHORT_SIZE),
                 packed("interests.hashes", proto.getHashes()));
@@ -176,22 +180,22 @@ public final class GossipCodec {
                 .setScope(scope == null ? "" : scope.toString())
                 .setBits(buckets.bits())
                 .setFirst(buckets.first())
-                .setDigests(WireFields.string(buckets.digests()))
+                .setDigests(ProtobufFieldConverter.string(buckets.digests()))
                 .build();
     }
 
     private static GossipMessage buckets(BucketsProto proto) throws MalformedRecordException {
         int bits =
-                WireFields.number(
+                ProtobufFieldConverter.number(
                         "buckets.bits", proto.getBits(), 0, GossipMessage.BucketDigests.BITS_MAX);
         var digests = packed("buckets.digests", proto.getDigests());
         int last = (1 << bits) - digests.size() / GossipMessage.SHORT_SIZE;
         return new GossipMessage.BucketDigests(
                 proto.getScope().isEmpty()
                         ? null
-                        : WireFields.scope("buckets.scope", proto.getScope()),
+                        : ProtobufFieldConverter.scope("buckets.scope", proto.getScope()),
                 bits,
-                WireFields.number("buckets.first", proto.getFirst(), 0, last),
+                ProtobufFieldConverter.number("buckets.first", proto.getFirst(), 0, last),
                 digests);
     }
 
@@ -204,7 +208,7 @@ public final class GossipCodec {
             proto.addScopes(
                     ScopeDigestProto.newBuilder()
                             .setScope(each.scope().toString())
-                            .setDigest(WireFields.string(each.digest())));
+                            .setDigest(ProtobufFieldConverter.string(each.digest())));
         }
         return proto.build();
     }
@@ -213,13 +217,14 @@ public final class GossipCodec {
         return new GossipMessage.ScopeDigests(
                 bound("digests.after", proto.getAfter(), GossipMessage.SHORT_SIZE),
                 bound("digests.up_to", proto.getUpTo(), GossipMessage.SHORT_SIZE),
-                WireFields.list("digests.scopes", proto.getScopesList(), GossipCodec::scopeDigest));
+                ProtobufFieldConverter.list(
+                        "digests.scopes", proto.getScopesList(), GossipCodec::scopeDigest));
     }
 
     private static GossipMessage.ScopeDigest scopeDigest(String field, ScopeDigestProto proto)
             throws MalformedRecordException {
         return new GossipMessage.ScopeDigest(
-                WireFields.scope(field + ".scope", proto.getScope()),
+                ProtobufFieldConverter.scope(field + ".scope", proto.getScope()),
                 hash(field + ".digest", proto.getDigest()));
     }
 
@@ -232,20 +237,21 @@ public final class GossipCodec {
         for (var listed : listing.records()) {
             proto.addRecords(
                     ListedRecordProto.newBuilder()
-                            .setSlot(WireFields.string(listed.slot()))
+                            .setSlot(ProtobufFieldConverter.string(listed.slot()))
                             .setEpoch(listed.version().epoch())
                             .setSequence(listed.version().sequence())
-                            .setHash(WireFields.string(listed.hash())));
+                            .setHash(ProtobufFieldConverter.string(listed.hash())));
         }
         return proto.build();
     }
 
     private static GossipMessage listing(ListingProto proto) throws MalformedRecordException {
         return new GossipMessage.VersionListing(
-                WireFields.scope("listing.scope", proto.getScope()),
+                ProtobufFieldConverter.scope("listing.scope", proto.getScope()),
                 bound("listing.after", proto.getAfter(), GossipMessage.HASH_SIZE),
                 bound("listing.up_to", proto.getUpTo(), GossipMessage.HASH_SIZE),
-                WireFields.list("listing.records", proto.getRecordsList(), GossipCodec::listed));
+                ProtobufFieldConverter.list(
+                        "listing.records", proto.getRecordsList(), GossipCodec::listed));
     }
 
     private static GossipMessage.ListedRecord listed(String field, ListedRecordProto proto)
@@ -253,19 +259,19 @@ public final class GossipCodec {
         return new GossipMessage.ListedRecord(
                 hash(field + ".slot", proto.getSlot()),
                 new RecordVersion(
-                        WireFields.count(field + ".epoch", proto.getEpoch()),
-                        WireFields.count(field + ".sequence", proto.getSequence())),
+                        ProtobufFieldConverter.count(field + ".epoch", proto.getEpoch()),
+                        ProtobufFieldConverter.count(field + ".sequence", proto.getSequence())),
                 hash(field + ".hash", proto.getHash()));
     }
 
     private static GossipMessage pull(PullProto proto) throws MalformedRecordException {
         return new GossipMessage.Pull(
-                WireFields.scope("pull.scope", proto.getScope()),
-                WireFields.list("pull.slots", proto.getSlotsList(), GossipCodec::hash));
+                ProtobufFieldConverter.scope("pull.scope", proto.getScope()),
+                ProtobufFieldConverter.list("pull.slots", proto.getSlotsList(), GossipCodec::hash));
     }
 
     private static Bytes hash(String field, ByteString value) throws MalformedRecordException {
-        return WireFields.bytes(field, value, GossipMessage.HASH_SIZE);
+        return ProtobufFieldConverter.bytes(field, value, GossipMessage.HASH_SIZE);
     }
 
     private static Bytes packed(String field, ByteString value) throws MalformedRecordException {
@@ -273,15 +279,15 @@ public final class GossipCodec {
             throw new MalformedRecordException(
                     field, "has an invalid length of %d bytes".formatted(value.size()));
         }
-        return WireFields.bytes(value);
+        return ProtobufFieldConverter.bytes(value);
     }
 
     private static ByteString bound(@Nullable Bytes hash) {
-        return hash == null ? ByteString.EMPTY : WireFields.string(hash);
+        return hash == null ? ByteString.EMPTY : ProtobufFieldConverter.string(hash);
     }
 
     private static @Nullable Bytes bound(String field, ByteString value, int size)
             throws MalformedRecordException {
-        return value.isEmpty() ? null : WireFields.bytes(field, value, size);
+        return value.isEmpty() ? null : ProtobufFieldConverter.bytes(field, value, size);
     }
 }

@@ -116,7 +116,7 @@ final class NetworkPolicyCodec {
 
     private static List<Rule> rules(PolicyRulesProto proto, Tier tier, @Nullable String unknown)
             throws MalformedRecordException {
-        return WireFields.list(
+        return ProtobufFieldConverter.list(
                 "policy.rules", proto.getRulesList(), (_, rule) -> rule(rule, tier, unknown));
     }
 
@@ -141,21 +141,24 @@ final class NetworkPolicyCodec {
         if (ports.size() < proto.getPortsCount() && (ports.isEmpty() || action != Action.ACCEPT)) {
             return unsupported(proto.getName(), action, "ports");
         }
-        var peers = WireFields.list("policy.peers", proto.getPeersList(), (_, peer) -> peer(peer));
+        var peers =
+                ProtobufFieldConverter.list(
+                        "policy.peers", proto.getPeersList(), (_, peer) -> peer(peer));
         return new Rule(proto.getName(), action, peers, ports);
     }
 
     private static Rule unsupported(String name, Action action, String field) {
-        return new Rule(name, action, List.of(new Peer.Unsupported(field)), List.of());
+        return new Rule(name, action, List.of(new Peer.UnsupportedPeer(field)), List.of());
     }
 
     private static PolicyPeerProto peer(Peer peer) {
         var proto = PolicyPeerProto.newBuilder();
         switch (peer) {
-            case Peer.Pods(var selector) -> proto.setPods(selector(selector));
-            case Peer.Network(var cidr, var except) ->
-                    proto.setNetwork(WireFields.cidr(cidr)).addAllExcept(WireFields.cidrs(except));
-            case Peer.Unsupported(var field) -> proto.setUnsupported(field);
+            case Peer.PodSelectorPeer(var selector) -> proto.setPods(selector(selector));
+            case Peer.CidrPeer(var cidr, var except) ->
+                    proto.setNetwork(ProtobufFieldConverter.cidr(cidr))
+                            .addAllExcept(ProtobufFieldConverter.cidrs(except));
+            case Peer.UnsupportedPeer(var field) -> proto.setUnsupported(field);
         }
         return proto.build();
     }
@@ -164,23 +167,24 @@ final class NetworkPolicyCodec {
         return switch (proto.getKindCase()) {
             case PODS ->
                     isKnown(proto.getPods())
-                            ? new Peer.Pods(selector(proto.getPods()))
-                            : new Peer.Unsupported("operator");
+                            ? new Peer.PodSelectorPeer(selector(proto.getPods()))
+                            : new Peer.UnsupportedPeer("operator");
             case NETWORK ->
-                    new Peer.Network(
-                            WireFields.cidr("policy.peers.network", proto.getNetwork()),
-                            WireFields.cidrs("policy.peers.except", proto.getExceptList()));
-            case UNSUPPORTED -> new Peer.Unsupported(proto.getUnsupported());
-            case KIND_NOT_SET -> new Peer.Unsupported("peer");
+                    new Peer.CidrPeer(
+                            ProtobufFieldConverter.cidr("policy.peers.network", proto.getNetwork()),
+                            ProtobufFieldConverter.cidrs(
+                                    "policy.peers.except", proto.getExceptList()));
+            case UNSUPPORTED -> new Peer.UnsupportedPeer(proto.getUnsupported());
+            case KIND_NOT_SET -> new Peer.UnsupportedPeer("peer");
         };
     }
 
     private static PolicyPortProto port(Port port) {
         var proto = PolicyPortProto.newBuilder();
         switch (port) {
-            case Port.Range(var protocol, var first, var last) ->
+            case Port.NumericPortRange(var protocol, var first, var last) ->
                     proto.setProtocol(number(protocol)).setFirst(first).setLast(last);
-            case Port.Named named ->
+            case Port.NamedContainerPort named ->
                     proto.setProtocol(number(named.protocol())).setName(named.name());
         }
         return proto.build();
@@ -194,11 +198,11 @@ final class NetworkPolicyCodec {
         return switch (proto.getKindCase()) {
             case FIRST ->
                     protocol != null && 0 <= first && first <= last && last <= 0xffff
-                            ? new Port.Range(protocol, first, last)
+                            ? new Port.NumericPortRange(protocol, first, last)
                             : null;
             case NAME ->
                     protocol != null || proto.getProtocol() == 0
-                            ? new Port.Named(protocol, proto.getName().intern())
+                            ? new Port.NamedContainerPort(protocol, proto.getName().intern())
                             : null;
             case KIND_NOT_SET -> null;
         };

@@ -8,7 +8,7 @@ import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.ConnectorPorts;
@@ -81,7 +81,7 @@ final class PayloadCodec {
                     case Payload.NodeGrant grant -> grant(grant);
                     case Payload.Community community -> community(community);
                     case Payload.Endpoint endpoint -> endpoint(endpoint);
-                    case Payload.Observation observation -> observation(observation);
+                    case Payload.ObservedNatEndpoint observation -> observation(observation);
                     case Payload.Revocation revocation -> TrustCodec.revocation(revocation);
                     case Payload.TrustBundle bundle -> TrustCodec.bundle(bundle);
                     case Payload.Roster roster -> TrustCodec.roster(roster);
@@ -97,10 +97,10 @@ final class PayloadCodec {
                     case RemoteClusterRoutes routes -> ClusterSetCodec.routes(routes);
                     case ExportedEdge edge -> RemoteEdgeCodec.edge(edge);
                     case RemoteEdgeTunnels tunnels -> RemoteEdgeCodec.tunnels(tunnels);
-                    case PolicySnapshotIndex index -> PolicyCodec.index(index);
-                    case PolicySnapshotBucket bucket -> PolicyCodec.bucket(bucket);
-                    case NodePods pods -> PolicyCodec.nodePods(pods);
-                    case PodAddresses addresses -> PolicyCodec.addresses(addresses);
+                    case PolicySnapshotIndex index -> PolicyRecordCodec.index(index);
+                    case PolicySnapshotBucket bucket -> PolicyRecordCodec.bucket(bucket);
+                    case NodePods pods -> PolicyRecordCodec.nodePods(pods);
+                    case PodAddresses addresses -> PolicyRecordCodec.addresses(addresses);
                 };
         return Bytes.of(proto.toByteArray());
     }
@@ -126,10 +126,10 @@ final class PayloadCodec {
             case 16 -> ClusterSetCodec.profile(ClusterProfileProto.parseFrom(bytes));
             case 17 -> ClusterSetCodec.export(ExportedServiceProto.parseFrom(bytes));
             case 18 -> ClusterSetCodec.routes(ClusterRoutesProto.parseFrom(bytes));
-            case 19 -> PolicyCodec.index(PolicyIndexProto.parseFrom(bytes));
-            case 20 -> PolicyCodec.bucket(PolicyBucketProto.parseFrom(bytes));
-            case 21 -> PolicyCodec.nodePods(NodePodsProto.parseFrom(bytes));
-            case 22 -> PolicyCodec.addresses(PodAddressesProto.parseFrom(bytes));
+            case 19 -> PolicyRecordCodec.index(PolicyIndexProto.parseFrom(bytes));
+            case 20 -> PolicyRecordCodec.bucket(PolicyBucketProto.parseFrom(bytes));
+            case 21 -> PolicyRecordCodec.nodePods(NodePodsProto.parseFrom(bytes));
+            case 22 -> PolicyRecordCodec.addresses(PodAddressesProto.parseFrom(bytes));
             case 23 -> RemoteEdgeCodec.tunnels(RemoteEdgeTunnelsProto.parseFrom(bytes));
             case 24 -> RemoteEdgeCodec.edge(ExportedEdgeProto.parseFrom(bytes));
             default -> null;
@@ -140,9 +140,9 @@ final class PayloadCodec {
         var proto =
                 FabricSettingsProto.newBuilder()
                         .setCluster(settings.cluster())
-                        .addAllClusterCidrs(WireFields.cidrs(settings.clusterCidrs()))
-                        .addAllServiceCidrs(WireFields.cidrs(settings.serviceCidrs()))
-                        .setFabricCidr(WireFields.cidr(settings.fabricCidr()))
+                        .addAllClusterCidrs(ProtobufFieldConverter.cidrs(settings.clusterCidrs()))
+                        .addAllServiceCidrs(ProtobufFieldConverter.cidrs(settings.serviceCidrs()))
+                        .setFabricCidr(ProtobufFieldConverter.cidr(settings.fabricCidr()))
                         .setMtu(settings.mtu())
                         .setConnectorUdpPort(settings.ports().udp())
                         .setConnectorTcpPort(settings.ports().tcp())
@@ -155,42 +155,44 @@ final class PayloadCodec {
                                 DnsForwardProto.newBuilder().setZone(zone).addAllServers(servers)));
         var cloud = settings.cloud();
         proto.setCloudCni(cloud.cni() == Cni.SELVEDGE ? "" : cloud.cni().toString())
-                .addAllCloudPods(WireFields.cidrs(cloud.pods()));
+                .addAllCloudPods(ProtobufFieldConverter.cidrs(cloud.pods()));
         cloud.hosts()
                 .forEach((node, gateway) ->
-                        proto.addAllCloudHosts(WireFields.addresses(List.of(node, gateway))));
+                        proto.addAllCloudHosts(
+                                ProtobufFieldConverter.addresses(List.of(node, gateway))));
         cloud.apiServers()
                 .forEach((address, port) ->
                         proto.addApiServers(
                                 ApiServerProto.newBuilder()
-                                        .setAddress(WireFields.string(address.bytes()))
+                                        .setAddress(ProtobufFieldConverter.string(address.bytes()))
                                         .setPort(port)));
         settings.connectors()
                 .forEach((node, addresses) ->
                         proto.addConnectors(
                                 ConnectorProto.newBuilder()
                                         .setSubject(node.toString())
-                                        .addAllPublicAddresses(WireFields.addresses(addresses))));
+                                        .addAllPublicAddresses(
+                                                ProtobufFieldConverter.addresses(addresses))));
         return proto.build();
     }
 
     private static Payload settings(FabricSettingsProto proto) throws MalformedRecordException {
 
         return new Payload.FabricSettings(
-                WireFields.name("settings.cluster", proto.getCluster()),
-                WireFields.cidrs("settings.cluster_cidrs", proto.getClusterCidrsList()),
-                WireFields.cidrs("settings.service_cidrs", proto.getServiceCidrsList()),
-                WireFields.cidr("settings.fabric_cidr", proto.getFabricCidr()),
+                ProtobufFieldConverter.name("settings.cluster", proto.getCluster()),
+                ProtobufFieldConverter.cidrs("settings.cluster_cidrs", proto.getClusterCidrsList()),
+                ProtobufFieldConverter.cidrs("settings.service_cidrs", proto.getServiceCidrsList()),
+                ProtobufFieldConverter.cidr("settings.fabric_cidr", proto.getFabricCidr()),
                 connectors(proto.getConnectorsList()),
-                WireFields.number("settings.mtu", proto.getMtu(), MTU_MIN, 0xffff),
+                ProtobufFieldConverter.number("settings.mtu", proto.getMtu(), MTU_MIN, 0xffff),
                 cloud(proto),
                 new ConnectorPorts(
-                        WireFields.number(
+                        ProtobufFieldConverter.number(
                                 "settings.connector_udp_port",
                                 proto.getConnectorUdpPort(),
                                 0,
                                 0xffff),
-                        WireFields.number(
+                        ProtobufFieldConverter.number(
                                 "settings.connector_tcp_port",
                                 proto.getConnectorTcpPort(),
                                 0,
@@ -203,13 +205,14 @@ final class PayloadCodec {
         var forwards = new TreeMap<String, List<String>>();
         proto.getDnsForwardsList()
                 .forEach(each -> forwards.put(each.getZone(), each.getServersList()));
-        return WireFields.checked(
+        return ProtobufFieldConverter.checked(
                 "settings.dns_forwards",
                 () -> new FabricDns(forwards, proto.getKubeDnsNotRedirected()));
     }
 
     private static CloudNetwork cloud(FabricSettingsProto proto) throws MalformedRecordException {
-        var pairs = WireFields.addresses("settings.cloud_hosts", proto.getCloudHostsList());
+        var pairs =
+                ProtobufFieldConverter.addresses("settings.cloud_hosts", proto.getCloudHostsList());
         var hosts = new TreeMap<IpAddress, IpAddress>();
         for (int i = 0; i < pairs.size(); i += 2) {
             if (i + 1 == pairs.size() || pairs.get(i).isV6() != pairs.get(i + 1).isV6()) {
@@ -229,12 +232,14 @@ final class PayloadCodec {
         var apiServers = new TreeMap<IpAddress, Integer>();
         for (var server : proto.getApiServersList()) {
             apiServers.put(
-                    WireFields.address("settings.api_servers.address", server.getAddress()),
-                    WireFields.number("settings.api_servers.port", server.getPort(), 1, 0xffff));
+                    ProtobufFieldConverter.address(
+                            "settings.api_servers.address", server.getAddress()),
+                    ProtobufFieldConverter.number(
+                            "settings.api_servers.port", server.getPort(), 1, 0xffff));
         }
         return new CloudNetwork(
                 cni,
-                WireFields.cidrs("settings.cloud_pods", proto.getCloudPodsList()),
+                ProtobufFieldConverter.cidrs("settings.cloud_pods", proto.getCloudPodsList()),
                 hosts,
                 apiServers);
     }
@@ -243,9 +248,11 @@ final class PayloadCodec {
             throws MalformedRecordException {
         var connectors = new TreeMap<Subject, List<IpAddress>>();
         for (var proto : protos) {
-            var node = WireFields.subject("settings.connectors.subject", proto.getSubject());
+            var node =
+                    ProtobufFieldConverter.subject(
+                            "settings.connectors.subject", proto.getSubject());
             var addresses =
-                    WireFields.addresses(
+                    ProtobufFieldConverter.addresses(
                             "settings.connectors.public_addresses", proto.getPublicAddressesList());
             if (connectors.put(node, addresses) != null) {
                 throw new MalformedRecordException(
@@ -262,52 +269,61 @@ final class PayloadCodec {
                 .setSite(grant.site())
                 .setZone(grant.zone())
                 .setRegion(grant.region())
-                .setFabricAddress(WireFields.string(grant.fabricAddress().bytes()))
-                .addAllPodCidrs(WireFields.cidrs(grant.podCidrs()))
-                .addAllPublicAddresses(WireFields.addresses(grant.publicAddresses()))
+                .setFabricAddress(ProtobufFieldConverter.string(grant.fabricAddress().bytes()))
+                .addAllPodCidrs(ProtobufFieldConverter.cidrs(grant.podCidrs()))
+                .addAllPublicAddresses(ProtobufFieldConverter.addresses(grant.publicAddresses()))
                 .addAllCommunities(grant.communities())
                 .addAllBackbone(grant.backbone().stream().map(Subject::toString).toList())
-                .setRecordKey(WireFields.string(grant.recordKey().bytes()))
-                .setIkeKey(WireFields.string(grant.ikeKey().spki()))
-                .setPossession(WireFields.string(grant.possession()))
+                .setRecordKey(ProtobufFieldConverter.string(grant.recordKey().bytes()))
+                .setIkeKey(ProtobufFieldConverter.string(grant.ikeKey().spki()))
+                .setPossession(ProtobufFieldConverter.string(grant.possession()))
                 .setPublicPort(grant.publicPort())
                 .setCloudDenied(grant.access().denied())
-                .addAllNodeAddresses(WireFields.addresses(List.copyOf(grant.access().addresses())))
+                .addAllNodeAddresses(
+                        ProtobufFieldConverter.addresses(List.copyOf(grant.access().addresses())))
                 .build();
     }
 
     private static Payload grant(NodeGrantProto proto) throws MalformedRecordException {
         return new Payload.NodeGrant(
-                WireFields.name("grant.name", proto.getName()),
+                ProtobufFieldConverter.name("grant.name", proto.getName()),
                 roles(proto.getRolesList()),
-                WireFields.text("grant.site", proto.getSite()),
-                WireFields.text("grant.zone", proto.getZone()),
-                WireFields.text("grant.region", proto.getRegion()),
-                WireFields.address("grant.fabric_address", proto.getFabricAddress()),
-                WireFields.cidrs("grant.pod_cidrs", proto.getPodCidrsList()),
-                WireFields.addresses("grant.public_addresses", proto.getPublicAddressesList()),
-                WireFields.set("grant.communities", proto.getCommunitiesList(), WireFields::name),
-                WireFields.set("grant.backbone", proto.getBackboneList(), WireFields::subject),
-                new RecordPublicKey(WireFields.bytes("grant.record_key", proto.getRecordKey(), 32)),
-                WireFields.checked(
-                        "grant.ike_key", () -> new IkeKey(WireFields.bytes(proto.getIkeKey()))),
+                ProtobufFieldConverter.text("grant.site", proto.getSite()),
+                ProtobufFieldConverter.text("grant.zone", proto.getZone()),
+                ProtobufFieldConverter.text("grant.region", proto.getRegion()),
+                ProtobufFieldConverter.address("grant.fabric_address", proto.getFabricAddress()),
+                ProtobufFieldConverter.cidrs("grant.pod_cidrs", proto.getPodCidrsList()),
+                ProtobufFieldConverter.addresses(
+                        "grant.public_addresses", proto.getPublicAddressesList()),
+                ProtobufFieldConverter.set(
+                        "grant.communities",
+                        proto.getCommunitiesList(),
+                        ProtobufFieldConverter::name),
+                ProtobufFieldConverter.set(
+                        "grant.backbone", proto.getBackboneList(), ProtobufFieldConverter::subject),
+                new RecordPublicKey(
+                        ProtobufFieldConverter.bytes("grant.record_key", proto.getRecordKey(), 32)),
+                ProtobufFieldConverter.checked(
+                        "grant.ike_key",
+                        () -> new IkeKey(ProtobufFieldConverter.bytes(proto.getIkeKey()))),
                 possession(proto),
-                new CloudToEdgePolicy(
+                new CloudToEdgeAccess(
                         proto.getCloudDenied(),
-                        WireFields.set(
+                        ProtobufFieldConverter.set(
                                 "grant.node_addresses",
                                 proto.getNodeAddressesList(),
-                                WireFields::address)),
-                WireFields.number("grant.public_port", proto.getPublicPort(), 0, 65_535));
+                                ProtobufFieldConverter::address)),
+                ProtobufFieldConverter.number(
+                        "grant.public_port", proto.getPublicPort(), 0, 65_535));
     }
 
     private static Bytes possession(NodeGrantProto proto) throws MalformedRecordException {
-        WireFields.number(
+        ProtobufFieldConverter.number(
                 "grant.possession",
                 proto.getPossession().size(),
                 0,
                 Payload.NodeGrant.POSSESSION_SIZE_MAX);
-        return WireFields.bytes(proto.getPossession());
+        return ProtobufFieldConverter.bytes(proto.getPossession());
     }
 
     /**
@@ -333,40 +349,44 @@ final class PayloadCodec {
 
     private static Payload community(CommunityProto proto) throws MalformedRecordException {
         return new Payload.Community(
-                WireFields.name("community.name", proto.getName()),
-                WireFields.set("community.members", proto.getMembersList(), WireFields::subject));
+                ProtobufFieldConverter.name("community.name", proto.getName()),
+                ProtobufFieldConverter.set(
+                        "community.members",
+                        proto.getMembersList(),
+                        ProtobufFieldConverter::subject));
     }
 
     private static EndpointProto endpoint(Payload.Endpoint endpoint) {
         return EndpointProto.newBuilder()
-                .addAllAddresses(WireFields.addresses(endpoint.addresses()))
+                .addAllAddresses(ProtobufFieldConverter.addresses(endpoint.addresses()))
                 .setPort(endpoint.port())
                 .setCapability(endpoint.capability())
                 .build();
     }
 
     private static Payload endpoint(EndpointProto proto) throws MalformedRecordException {
-        var addresses = WireFields.addresses("endpoint.addresses", proto.getAddressesList());
-        int port = WireFields.number("endpoint.port", proto.getPort(), 1, 0xffff);
+        var addresses =
+                ProtobufFieldConverter.addresses("endpoint.addresses", proto.getAddressesList());
+        int port = ProtobufFieldConverter.number("endpoint.port", proto.getPort(), 1, 0xffff);
         int capability =
-                WireFields.number(
+                ProtobufFieldConverter.number(
                         "endpoint.capability", proto.getCapability(), 0, Integer.MAX_VALUE);
-        return WireFields.checked(
+        return ProtobufFieldConverter.checked(
                 "endpoint.addresses", () -> new Payload.Endpoint(addresses, port, capability));
     }
 
-    private static ObservationProto observation(Payload.Observation observation) {
+    private static ObservationProto observation(Payload.ObservedNatEndpoint observation) {
         return ObservationProto.newBuilder()
-                .setAddress(WireFields.string(observation.address().bytes()))
+                .setAddress(ProtobufFieldConverter.string(observation.address().bytes()))
                 .setPort(observation.port())
                 .setBehindNat(observation.behindNat())
                 .build();
     }
 
     private static Payload observation(ObservationProto proto) throws MalformedRecordException {
-        return new Payload.Observation(
-                WireFields.address("observation.address", proto.getAddress()),
-                WireFields.number("observation.port", proto.getPort(), 1, 0xffff),
+        return new Payload.ObservedNatEndpoint(
+                ProtobufFieldConverter.address("observation.address", proto.getAddress()),
+                ProtobufFieldConverter.number("observation.port", proto.getPort(), 1, 0xffff),
                 proto.getBehindNat());
     }
 
@@ -380,14 +400,17 @@ final class PayloadCodec {
     private static Payload activeConnectors(ActiveConnectorsProto proto)
             throws MalformedRecordException {
         var connectors =
-                WireFields.list(
-                        "active.connectors", proto.getConnectorsList(), WireFields::subject);
-        return WireFields.checked("active.connectors", () -> new ActiveConnectors(connectors));
+                ProtobufFieldConverter.list(
+                        "active.connectors",
+                        proto.getConnectorsList(),
+                        ProtobufFieldConverter::subject);
+        return ProtobufFieldConverter.checked(
+                "active.connectors", () -> new ActiveConnectors(connectors));
     }
 
     static NatMappingProto mapping(NatMapping mapping) {
         return NatMappingProto.newBuilder()
-                .setAddress(WireFields.string(mapping.address().bytes()))
+                .setAddress(ProtobufFieldConverter.string(mapping.address().bytes()))
                 .setPort(mapping.port())
                 .setVaries(mapping.varies())
                 .build();
@@ -395,8 +418,8 @@ final class PayloadCodec {
 
     static NatMapping mapping(NatMappingProto proto) throws MalformedRecordException {
         return new NatMapping(
-                WireFields.address("mapping.address", proto.getAddress()),
-                WireFields.number("mapping.port", proto.getPort(), 1, 0xffff),
+                ProtobufFieldConverter.address("mapping.address", proto.getAddress()),
+                ProtobufFieldConverter.number("mapping.port", proto.getPort(), 1, 0xffff),
                 proto.getVaries());
     }
 }

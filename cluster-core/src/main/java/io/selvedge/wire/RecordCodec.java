@@ -41,13 +41,15 @@ public final class RecordCodec {
                 HeaderProto.newBuilder()
                         .setType(header.type().number())
                         .setSubject(header.subject().toString())
-                        .setWriter(WireFields.string(header.writer().bytes()))
+                        .setWriter(ProtobufFieldConverter.string(header.writer().bytes()))
                         .setScope(header.scope().toString())
                         .setEpoch(header.version().epoch())
                         .setSequence(header.version().sequence())
                         .setPublication(header.publication());
         var body =
-                RecordBodyProto.newBuilder().setHeader(head).setPayload(WireFields.string(payload));
+                RecordBodyProto.newBuilder()
+                        .setHeader(head)
+                        .setPayload(ProtobufFieldConverter.string(payload));
         return Bytes.of(body.build().toByteArray());
     }
 
@@ -57,8 +59,8 @@ public final class RecordCodec {
     public static Bytes record(Bytes body, Bytes signature) {
         return Bytes.of(
                 SignedRecordProto.newBuilder()
-                        .setBody(WireFields.string(body))
-                        .setSignature(WireFields.string(signature))
+                        .setBody(ProtobufFieldConverter.string(body))
+                        .setSignature(ProtobufFieldConverter.string(signature))
                         .build()
                         .toByteArray());
     }
@@ -77,12 +79,14 @@ public final class RecordCodec {
         }
         try {
             var signed = SignedRecordProto.parseFrom(record.toArray());
-            var signature = WireFields.bytes("signature", signed.getSignature(), SIGNATURE_SIZE);
+            var signature =
+                    ProtobufFieldConverter.bytes(
+                            "signature", signed.getSignature(), SIGNATURE_SIZE);
             var body = RecordBodyProto.parseFrom(signed.getBody());
             return new ParsedFields(
                     header(body.getHeader()),
-                    WireFields.bytes(body.getPayload()),
-                    WireFields.bytes(signed.getBody()),
+                    ProtobufFieldConverter.bytes(body.getPayload()),
+                    ProtobufFieldConverter.bytes(signed.getBody()),
                     signature);
         } catch (InvalidProtocolBufferException notProtobuf) {
             throw new MalformedRecordException("record", String.valueOf(notProtobuf.getMessage()));
@@ -118,16 +122,18 @@ public final class RecordCodec {
     }
 
     private static RecordHeader header(HeaderProto header) throws MalformedRecordException {
-        int type = WireFields.number("header.type", header.getType(), 1, Integer.MAX_VALUE);
-        var writer = WireFields.bytes("header.writer", header.getWriter(), 32);
+        int type =
+                ProtobufFieldConverter.number(
+                        "header.type", header.getType(), 1, Integer.MAX_VALUE);
+        var writer = ProtobufFieldConverter.bytes("header.writer", header.getWriter(), 32);
         return new RecordHeader(
                 new RecordType(type),
-                WireFields.subject("header.subject", header.getSubject()),
+                ProtobufFieldConverter.subject("header.subject", header.getSubject()),
                 new RecordPublicKey(writer),
-                WireFields.scope("header.scope", header.getScope()),
+                ProtobufFieldConverter.scope("header.scope", header.getScope()),
                 new RecordVersion(
-                        WireFields.count("header.epoch", header.getEpoch()),
-                        WireFields.count("header.sequence", header.getSequence())),
-                WireFields.count("header.publication", header.getPublication()));
+                        ProtobufFieldConverter.count("header.epoch", header.getEpoch()),
+                        ProtobufFieldConverter.count("header.sequence", header.getSequence())),
+                ProtobufFieldConverter.count("header.publication", header.getPublication()));
     }
 }

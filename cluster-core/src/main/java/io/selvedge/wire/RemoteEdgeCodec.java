@@ -18,10 +18,11 @@ final class RemoteEdgeCodec {
         var proto =
                 ExportedEdgeProto.newBuilder()
                         .setName(edge.name())
-                        .addAllPublicAddresses(WireFields.addresses(edge.publicAddresses()))
+                        .addAllPublicAddresses(
+                                ProtobufFieldConverter.addresses(edge.publicAddresses()))
                         .setPublicPort(edge.publicPort());
         if (edge.ikeKey() != null) {
-            proto.setIkeKey(WireFields.string(edge.ikeKey().spki()));
+            proto.setIkeKey(ProtobufFieldConverter.string(edge.ikeKey().spki()));
         }
         if (edge.mapping() != null) {
             proto.setMapping(PayloadCodec.mapping(edge.mapping()));
@@ -30,13 +31,15 @@ final class RemoteEdgeCodec {
     }
 
     static Payload edge(ExportedEdgeProto proto) throws MalformedRecordException {
-        var name = WireFields.name("edge.name", proto.getName());
+        var name = ProtobufFieldConverter.name("edge.name", proto.getName());
         var addresses =
-                WireFields.addresses("edge.public_addresses", proto.getPublicAddressesList());
-        int port = WireFields.number("edge.public_port", proto.getPublicPort(), 0, 0xffff);
+                ProtobufFieldConverter.addresses(
+                        "edge.public_addresses", proto.getPublicAddressesList());
+        int port =
+                ProtobufFieldConverter.number("edge.public_port", proto.getPublicPort(), 0, 0xffff);
         var mapping = proto.hasMapping() ? PayloadCodec.mapping(proto.getMapping()) : null;
-        var key = WireFields.bytes(proto.getIkeKey());
-        return WireFields.checked(
+        var key = ProtobufFieldConverter.bytes(proto.getIkeKey());
+        return ProtobufFieldConverter.checked(
                 "edge",
                 () ->
                         new ExportedEdge(
@@ -55,6 +58,7 @@ final class RemoteEdgeCodec {
 
     static Payload tunnels(RemoteEdgeTunnelsProto proto) throws MalformedRecordException {
         return new RemoteEdgeTunnels(
-                WireFields.set("tunnels.direct", proto.getDirectList(), WireFields::subject));
+                ProtobufFieldConverter.set(
+                        "tunnels.direct", proto.getDirectList(), ProtobufFieldConverter::subject));
     }
 }

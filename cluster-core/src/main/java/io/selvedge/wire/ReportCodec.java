@@ -31,8 +31,8 @@ public final class ReportCodec {
     // The wire number of a constant is its ordinal plus 1, so new constants must be appended.
     private static final List<Report.TunnelStage> STAGES = List.of(Report.TunnelStage.values());
     private static final List<Report.PathKind> PATHS = List.of(Report.PathKind.values());
-    private static final List<Report.Gap.LossCause> GAP_REASONS =
-            List.of(Report.Gap.LossCause.values());
+    private static final List<Report.LostReportsPlaceholder.LossCause> GAP_REASONS =
+            List.of(Report.LostReportsPlaceholder.LossCause.values());
     private static final List<HealthChange.Level> LEVELS = List.of(HealthChange.Level.values());
 
     private ReportCodec() {}
@@ -52,7 +52,8 @@ public final class ReportCodec {
         try {
             var proto = TimestampedReportProto.parseFrom(bytes.toArray());
             return new TimestampedReport(
-                    WireFields.checked("reported.at", () -> Instant.ofEpochMilli(proto.getAt())),
+                    ProtobufFieldConverter.checked(
+                            "reported.at", () -> Instant.ofEpochMilli(proto.getAt())),
                     hlc("reported.hlc", proto.getHlc()),
                     report(proto, bytes));
         } catch (InvalidProtocolBufferException notProtobuf) {
@@ -82,7 +83,7 @@ public final class ReportCodec {
                                     .setStage(STAGES.indexOf(stage) + 1)
                                     .setPathKind(PATHS.indexOf(path) + 1)
                                     .setCause(cause(cause)));
-            case Report.Inventory(var after, var peers, boolean open) ->
+            case Report.PlannedPeerRange(var after, var peers, boolean open) ->
                     proto.setInventory(
                             InventoryProto.newBuilder()
                                     .setAfter(after == null ? "" : after.toString())
@@ -106,7 +107,7 @@ public final class ReportCodec {
                                     .setComponent(part)
                                     .setResolved(resolved)
                                     .setCause(cause(cause)));
-            case Report.Gap(var reason, long numbers, var since) ->
+            case Report.LostReportsPlaceholder(var reason, long numbers, var since) ->
                     proto.setGap(
                             GapProto.newBuilder()
                                     .setReason(GAP_REASONS.indexOf(reason) + 1)
@@ -143,8 +144,8 @@ public final class ReportCodec {
 
     private static Report planChanged(PlanChangedProto proto) throws MalformedRecordException {
         return new Report.PlanChanged(
-                WireFields.number("added", proto.getAdded(), 0, Integer.MAX_VALUE),
-                WireFields.number("removed", proto.getRemoved(), 0, Integer.MAX_VALUE),
+                ProtobufFieldConverter.number("added", proto.getAdded(), 0, Integer.MAX_VALUE),
+                ProtobufFieldConverter.number("removed", proto.getRemoved(), 0, Integer.MAX_VALUE),
                 cause(proto.getCause()));
     }
 
@@ -154,12 +155,14 @@ public final class ReportCodec {
      */
     private static Report tunnel(TunnelProto proto, Bytes raw) throws MalformedRecordException {
         boolean known =
-                WireFields.number("stage", proto.getStage(), 1, Integer.MAX_VALUE) <= STAGES.size()
-                        && WireFields.number("path_kind", proto.getPathKind(), 1, Integer.MAX_VALUE)
+                ProtobufFieldConverter.number("stage", proto.getStage(), 1, Integer.MAX_VALUE)
+                                <= STAGES.size()
+                        && ProtobufFieldConverter.number(
+                                        "path_kind", proto.getPathKind(), 1, Integer.MAX_VALUE)
                                 <= PATHS.size();
         return known
                 ? new Report.Tunnel(
-                        WireFields.subject("peer", proto.getPeer()),
+                        ProtobufFieldConverter.subject("peer", proto.getPeer()),
                         STAGES.get(proto.getStage() - 1),
                         PATHS.get(proto.getPathKind() - 1),
                         cause(proto.getCause()))
@@ -168,52 +171,60 @@ public final class ReportCodec {
 
     private static Report health(HealthProto proto, Bytes raw) throws MalformedRecordException {
 
-        int level = WireFields.number("level", proto.getLevel(), 1, Integer.MAX_VALUE);
+        int level = ProtobufFieldConverter.number("level", proto.getLevel(), 1, Integer.MAX_VALUE);
         return level > LEVELS.size()
                 ? new Report.Unknown(raw)
                 : new Report.Health(
                         proto.getPeer().isEmpty()
                                 ? null
-                                : WireFields.subject("peer", proto.getPeer()),
+                                : ProtobufFieldConverter.subject("peer", proto.getPeer()),
                         new HealthChange(
                                 LEVELS.get(level - 1), proto.getAgeMillis(), proto.getCause()));
     }
 
     private static Report inventory(InventoryProto proto) throws MalformedRecordException {
         var after =
-                proto.getAfter().isEmpty() ? null : WireFields.subject("after", proto.getAfter());
-        var peers = WireFields.set("peers", proto.getPeersList(), WireFields::subject);
-        return WireFields.checked(
-                "inventory", () -> new Report.Inventory(after, peers, proto.getOpen()));
+                proto.getAfter().isEmpty()
+                        ? null
+                        : ProtobufFieldConverter.subject("after", proto.getAfter());
+        var peers =
+                ProtobufFieldConverter.set(
+                        "peers", proto.getPeersList(), ProtobufFieldConverter::subject);
+        return ProtobufFieldConverter.checked(
+                "inventory", () -> new Report.PlannedPeerRange(after, peers, proto.getOpen()));
     }
 
     private static Report recordRejected(RecordRejectedProto proto)
             throws MalformedRecordException {
         var cause = cause(proto.getCause());
-        return WireFields.checked(
+        return ProtobufFieldConverter.checked(
                 "record_rejected",
                 () -> new Report.RecordRejected(proto.getFrom(), proto.getTimes(), cause));
     }
 
     private static Report driftRepaired(DriftRepairedProto proto) throws MalformedRecordException {
         var cause = cause(proto.getCause());
-        return WireFields.checked(
+        return ProtobufFieldConverter.checked(
                 "drift_repaired",
                 () -> new Report.DriftRepaired(proto.getDriver(), proto.getOperations(), cause));
     }
 
     private static Report fault(FaultProto proto) throws MalformedRecordException {
         var cause = cause(proto.getCause());
-        return WireFields.checked(
+        return ProtobufFieldConverter.checked(
                 "fault", () -> new Report.Fault(proto.getComponent(), proto.getResolved(), cause));
     }
 
     private static Report gap(GapProto proto) throws MalformedRecordException {
-        int reason = WireFields.number("gap.reason", proto.getReason(), 1, GAP_REASONS.size());
+        int reason =
+                ProtobufFieldConverter.number(
+                        "gap.reason", proto.getReason(), 1, GAP_REASONS.size());
         var since = hlc("gap.since", proto.getSince());
-        return WireFields.checked(
+        return ProtobufFieldConverter.checked(
                 "gap",
-                () -> new Report.Gap(GAP_REASONS.get(reason - 1), proto.getNumbers(), since));
+                () ->
+                        new Report.LostReportsPlaceholder(
+                                GAP_REASONS.get(reason - 1), proto.getNumbers(), since));
     }
 
     private static CauseProto cause(ReportCause cause) {
@@ -225,7 +236,7 @@ public final class ReportCodec {
     }
 
     private static ReportCause cause(CauseProto proto) throws MalformedRecordException {
-        return WireFields.checked(
+        return ProtobufFieldConverter.checked(
                 "cause",
                 () ->
                         new ReportCause(
@@ -237,7 +248,7 @@ public final class ReportCodec {
     }
 
     static HybridTimestamp hlc(String field, HlcProto proto) throws MalformedRecordException {
-        return WireFields.checked(
+        return ProtobufFieldConverter.checked(
                 field, () -> new HybridTimestamp(proto.getMillis(), proto.getCount()));
     }
 }

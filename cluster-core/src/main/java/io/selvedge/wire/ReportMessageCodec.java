@@ -55,14 +55,15 @@ public final class ReportMessageCodec {
                                     .setPreviousEpoch(previousEpoch));
             case ReportMessage.Batch(long epoch, long base, long first, var reports) -> {
                 var batch = BatchProto.newBuilder().setEpoch(epoch).setBase(base).setFirst(first);
-                reports.forEach(
-                        report -> batch.addReports(WireFields.string(ReportCodec.encode(report))));
+                reports.forEach(report ->
+                        batch.addReports(
+                                ProtobufFieldConverter.string(ReportCodec.encode(report))));
                 proto.setBatch(batch);
             }
             case ReportMessage.EpochOpened welcome ->
                     proto.setWelcome(
                             WelcomeProto.newBuilder()
-                                    .setNode(WireFields.string(welcome.node().bytes()))
+                                    .setNode(ProtobufFieldConverter.string(welcome.node().bytes()))
                                     .setNonce(welcome.nonce())
                                     .setEpoch(welcome.epoch())
                                     .setPreviousUpTo(welcome.previousUpTo())
@@ -71,7 +72,7 @@ public final class ReportMessageCodec {
             case ReportMessage.Ack(var node, long epoch, long upTo, var now) ->
                     proto.setAck(
                             AckProto.newBuilder()
-                                    .setNode(WireFields.string(node.bytes()))
+                                    .setNode(ProtobufFieldConverter.string(node.bytes()))
                                     .setEpoch(epoch)
                                     .setUpTo(upTo)
                                     .setNow(ReportCodec.hlc(now)));
@@ -82,14 +83,14 @@ public final class ReportMessageCodec {
     private static ReportMessage hello(HelloProto proto) throws MalformedRecordException {
         return new ReportMessage.OpenEpoch(
                 proto.getNonce(),
-                WireFields.count("hello.previous_epoch", proto.getPreviousEpoch()));
+                ProtobufFieldConverter.count("hello.previous_epoch", proto.getPreviousEpoch()));
     }
 
     private static ReportMessage batch(BatchProto proto) throws MalformedRecordException {
         var reports =
-                WireFields.list(
+                ProtobufFieldConverter.list(
                         "batch.reports", proto.getReportsList(), ReportMessageCodec::reported);
-        return WireFields.checked(
+        return ProtobufFieldConverter.checked(
                 "batch",
                 () ->
                         new ReportMessage.Batch(
@@ -98,24 +99,25 @@ public final class ReportMessageCodec {
 
     private static TimestampedReport reported(String field, ByteString bytes)
             throws MalformedRecordException {
-        return ReportCodec.decode(WireFields.bytes(bytes));
+        return ReportCodec.decode(ProtobufFieldConverter.bytes(bytes));
     }
 
     private static ReportMessage welcome(WelcomeProto proto) throws MalformedRecordException {
         return new ReportMessage.EpochOpened(
-                new RecordPublicKey(WireFields.bytes("welcome.node", proto.getNode(), 32)),
+                new RecordPublicKey(
+                        ProtobufFieldConverter.bytes("welcome.node", proto.getNode(), 32)),
                 proto.getNonce(),
-                WireFields.count("welcome.epoch", proto.getEpoch()),
-                WireFields.count("welcome.previous_up_to", proto.getPreviousUpTo()),
+                ProtobufFieldConverter.count("welcome.epoch", proto.getEpoch()),
+                ProtobufFieldConverter.count("welcome.previous_up_to", proto.getPreviousUpTo()),
                 proto.getFirst(),
                 ReportCodec.hlc("welcome.now", proto.getNow()));
     }
 
     private static ReportMessage ack(AckProto proto) throws MalformedRecordException {
         return new ReportMessage.Ack(
-                new RecordPublicKey(WireFields.bytes("ack.node", proto.getNode(), 32)),
-                WireFields.count("ack.epoch", proto.getEpoch()),
-                WireFields.count("ack.up_to", proto.getUpTo()),
+                new RecordPublicKey(ProtobufFieldConverter.bytes("ack.node", proto.getNode(), 32)),
+                ProtobufFieldConverter.count("ack.epoch", proto.getEpoch()),
+                ProtobufFieldConverter.count("ack.up_to", proto.getUpTo()),
                 ReportCodec.hlc("ack.now", proto.getNow()));
     }
 }

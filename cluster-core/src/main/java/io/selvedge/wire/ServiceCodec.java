@@ -3,11 +3,11 @@
 package io.selvedge.wire;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.LocalServicePods.ReportedState;
 import io.selvedge.model.PeerLatencies;
+import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.EndpointCondition;
@@ -65,7 +65,7 @@ final class ServiceCodec {
                 ServiceSpecProto.newBuilder()
                         .setNamespace(service.namespace())
                         .setName(service.name())
-                        .addAllClusterIps(WireFields.addresses(service.clusterIps()))
+                        .addAllClusterIps(ProtobufFieldConverter.addresses(service.clusterIps()))
                         .setAffinitySeconds(service.affinitySeconds())
                         .setDistribution(service.distribution().toString())
                         .setInternalLocal(options.internalLocal())
@@ -75,11 +75,14 @@ final class ServiceCodec {
                         .setGlobal(options.global())
                         .setOtherProxy(options.otherProxy())
                         .addAllExternalIps(
-                                WireFields.addresses(List.copyOf(exposure.externalIps())))
+                                ProtobufFieldConverter.addresses(
+                                        List.copyOf(exposure.externalIps())))
                         .addAllLoadBalancerIps(
-                                WireFields.addresses(List.copyOf(exposure.loadBalancerIps())))
-                        .addAllProxyIps(WireFields.addresses(List.copyOf(exposure.proxyIps())))
-                        .addAllSourceRanges(WireFields.cidrs(exposure.sourceRanges()))
+                                ProtobufFieldConverter.addresses(
+                                        List.copyOf(exposure.loadBalancerIps())))
+                        .addAllProxyIps(
+                                ProtobufFieldConverter.addresses(List.copyOf(exposure.proxyIps())))
+                        .addAllSourceRanges(ProtobufFieldConverter.cidrs(exposure.sourceRanges()))
                         .setHealthCheckNodePort(exposure.healthCheckNodePort())
                         .addAllSkipped(exposure.skipped())
                         .addAllNotes(exposure.notes());
@@ -95,11 +98,12 @@ final class ServiceCodec {
 
     static ServiceSpec service(ServiceSpecProto proto) throws MalformedRecordException {
         return new ServiceSpec(
-                WireFields.name("service.namespace", proto.getNamespace()),
-                WireFields.name("service.name", proto.getName()),
-                WireFields.addresses("service.cluster_ips", proto.getClusterIpsList()),
-                WireFields.set("service.ports", proto.getPortsList(), (_, one) -> port(one)),
-                WireFields.number(
+                ProtobufFieldConverter.name("service.namespace", proto.getNamespace()),
+                ProtobufFieldConverter.name("service.name", proto.getName()),
+                ProtobufFieldConverter.addresses("service.cluster_ips", proto.getClusterIpsList()),
+                ProtobufFieldConverter.set(
+                        "service.ports", proto.getPortsList(), (_, one) -> port(one)),
+                ProtobufFieldConverter.number(
                         "service.affinity_seconds",
                         proto.getAffinitySeconds(),
                         0,
@@ -108,7 +112,8 @@ final class ServiceCodec {
                 proto.getDistribution().equals("nearest")
                         ? TrafficDistribution.NEAREST
                         : TrafficDistribution.EVEN,
-                WireFields.set("service.pods", proto.getPodsList(), (_, one) -> pod(one)),
+                ProtobufFieldConverter.set(
+                        "service.pods", proto.getPodsList(), (_, one) -> pod(one)),
                 options(proto));
     }
 
@@ -116,8 +121,10 @@ final class ServiceCodec {
         var selector =
                 pairs(
                         "service.selector",
-                        WireFields.list(
-                                "service.selector", proto.getSelectorList(), WireFields::text));
+                        ProtobufFieldConverter.list(
+                                "service.selector",
+                                proto.getSelectorList(),
+                                ProtobufFieldConverter::text));
         var topologyLevels = new ArrayList<TopologyLevel>();
         for (var step : proto.getTopologyLevelsList()) {
             Stream.of(TopologyLevel.values())
@@ -130,7 +137,7 @@ final class ServiceCodec {
                 proto.getInternalLocal(),
                 proto.getExternalLocal(),
                 proto.getPublishNotReady(),
-                WireFields.text("service.external_name", proto.getExternalName()),
+                ProtobufFieldConverter.text("service.external_name", proto.getExternalName()),
                 proto.getGlobal(),
                 proto.getOtherProxy(),
                 exposure(proto),
@@ -149,7 +156,7 @@ final class ServiceCodec {
         return pairs;
     }
 
-    private static ClusterSetExportProto export(ClusterSetExport export) {
+    private static ClusterSetExportProto export(ServiceExportSettings export) {
         var proto =
                 ClusterSetExportProto.newBuilder()
                         .setCreatedAt(export.createdAt())
@@ -165,13 +172,14 @@ final class ServiceCodec {
     }
 
     /** Decodes an export, ignoring the families and traffic distributions of a newer version. */
-    private static ClusterSetExport export(ClusterSetExportProto proto)
+    private static ServiceExportSettings export(ClusterSetExportProto proto)
             throws MalformedRecordException {
         var distribution = proto.getTrafficDistribution();
-        return new ClusterSetExport(
+        return new ServiceExportSettings(
                 Math.min(
-                        WireFields.count("service.export.created_at", proto.getCreatedAt()),
-                        ClusterSetExport.MAX_CREATED_AT),
+                        ProtobufFieldConverter.count(
+                                "service.export.created_at", proto.getCreatedAt()),
+                        ServiceExportSettings.MAX_CREATED_AT),
                 pairs("service.export.labels", proto.getLabelsList()),
                 pairs("service.export.annotations", proto.getAnnotationsList()),
                 pairs("service.export.app_protocols", proto.getAppProtocolsList()),
@@ -179,27 +187,36 @@ final class ServiceCodec {
                         .flatMap(name -> Stream.ofNullable(IpFamily.named(name)))
                         .toList(),
                 proto.getInternalLocal(),
-                ClusterSetExport.TRAFFIC_DISTRIBUTIONS.contains(distribution) ? distribution : "");
+                ServiceExportSettings.TRAFFIC_DISTRIBUTIONS.contains(distribution)
+                        ? distribution
+                        : "");
     }
 
     private static ServiceExposure exposure(ServiceSpecProto proto)
             throws MalformedRecordException {
         return new ServiceExposure(
-                WireFields.set(
-                        "service.external_ips", proto.getExternalIpsList(), WireFields::address),
-                WireFields.set(
+                ProtobufFieldConverter.set(
+                        "service.external_ips",
+                        proto.getExternalIpsList(),
+                        ProtobufFieldConverter::address),
+                ProtobufFieldConverter.set(
                         "service.load_balancer_ips",
                         proto.getLoadBalancerIpsList(),
-                        WireFields::address),
-                WireFields.set("service.proxy_ips", proto.getProxyIpsList(), WireFields::address),
-                WireFields.cidrs("service.source_ranges", proto.getSourceRangesList()),
-                WireFields.number(
+                        ProtobufFieldConverter::address),
+                ProtobufFieldConverter.set(
+                        "service.proxy_ips",
+                        proto.getProxyIpsList(),
+                        ProtobufFieldConverter::address),
+                ProtobufFieldConverter.cidrs("service.source_ranges", proto.getSourceRangesList()),
+                ProtobufFieldConverter.number(
                         "service.health_check_node_port",
                         proto.getHealthCheckNodePort(),
                         0,
                         PORT_MAX),
-                WireFields.set("service.skipped", proto.getSkippedList(), WireFields::text),
-                WireFields.list("service.notes", proto.getNotesList(), WireFields::text));
+                ProtobufFieldConverter.set(
+                        "service.skipped", proto.getSkippedList(), ProtobufFieldConverter::text),
+                ProtobufFieldConverter.list(
+                        "service.notes", proto.getNotesList(), ProtobufFieldConverter::text));
     }
 
     private static ServicePortProto port(Port port) {
@@ -214,11 +231,13 @@ final class ServiceCodec {
 
     private static Port port(ServicePortProto proto) throws MalformedRecordException {
         return new Port(
-                WireFields.text("service.ports.name", proto.getName()),
-                WireFields.name("service.ports.protocol", proto.getProtocol()),
-                WireFields.number("service.ports.port", proto.getPort(), 1, PORT_MAX),
-                WireFields.number("service.ports.target_port", proto.getTargetPort(), 1, PORT_MAX),
-                WireFields.number("service.ports.node_port", proto.getNodePort(), 0, PORT_MAX));
+                ProtobufFieldConverter.text("service.ports.name", proto.getName()),
+                ProtobufFieldConverter.name("service.ports.protocol", proto.getProtocol()),
+                ProtobufFieldConverter.number("service.ports.port", proto.getPort(), 1, PORT_MAX),
+                ProtobufFieldConverter.number(
+                        "service.ports.target_port", proto.getTargetPort(), 1, PORT_MAX),
+                ProtobufFieldConverter.number(
+                        "service.ports.node_port", proto.getNodePort(), 0, PORT_MAX));
     }
 
     private static ServicePodProto pod(Pod pod) {
@@ -228,7 +247,7 @@ final class ServiceCodec {
                         .setNode(Objects.toString(pod.node(), ""))
                         .setName(pod.name())
                         .setAddress(
-                                WireFields.string(
+                                ProtobufFieldConverter.string(
                                         pod.address() == null
                                                 ? Bytes.EMPTY
                                                 : pod.address().bytes()))
@@ -250,8 +269,8 @@ final class ServiceCodec {
         var targets = new TreeMap<String, Integer>();
         for (var target : proto.getTargetsList()) {
             targets.put(
-                    WireFields.text("service.pods.targets.name", target.getName()),
-                    WireFields.number(
+                    ProtobufFieldConverter.text("service.pods.targets.name", target.getName()),
+                    ProtobufFieldConverter.number(
                             "service.pods.targets.target_port",
                             target.getTargetPort(),
                             0,
@@ -262,23 +281,24 @@ final class ServiceCodec {
         return new Pod(
                 proto.getNode().isEmpty()
                         ? null
-                        : WireFields.subject("service.pods.node", proto.getNode()),
-                WireFields.text("service.pods.name", proto.getName()),
+                        : ProtobufFieldConverter.subject("service.pods.node", proto.getNode()),
+                ProtobufFieldConverter.text("service.pods.name", proto.getName()),
                 proto.getAddress().isEmpty()
                         ? null
-                        : WireFields.address("service.pods.address", proto.getAddress()),
+                        : ProtobufFieldConverter.address(
+                                "service.pods.address", proto.getAddress()),
                 new PodAttributes(
                         byNumber(CONDITIONS, proto.getCondition(), EndpointCondition.UNREADY),
-                        WireFields.text("service.pods.zone", proto.getZone()),
-                        WireFields.text("service.pods.hostname", proto.getHostname()),
-                        WireFields.list(
+                        ProtobufFieldConverter.text("service.pods.zone", proto.getZone()),
+                        ProtobufFieldConverter.text("service.pods.hostname", proto.getHostname()),
+                        ProtobufFieldConverter.list(
                                 "service.pods.for_nodes",
                                 proto.getForNodesList(),
-                                WireFields::text),
-                        WireFields.list(
+                                ProtobufFieldConverter::text),
+                        ProtobufFieldConverter.list(
                                 "service.pods.for_zones",
                                 proto.getForZonesList(),
-                                WireFields::text),
+                                ProtobufFieldConverter::text),
                         targets,
                         flags));
     }
@@ -290,7 +310,7 @@ final class ServiceCodec {
                     LocalPodProto.newBuilder()
                             .setService(entry.service())
                             .setPod(entry.pod())
-                            .setAddress(WireFields.string(entry.address().bytes()))
+                            .setAddress(ProtobufFieldConverter.string(entry.address().bytes()))
                             .setClaim(CLAIMS.indexOf(entry.claim()))
                             .setSince(entry.since())
                             .setListed(entry.listed()));
@@ -300,18 +320,19 @@ final class ServiceCodec {
 
     static LocalServicePods pods(LocalPodsProto proto) throws MalformedRecordException {
         return new LocalServicePods(
-                WireFields.set("pods.entries", proto.getEntriesList(), (_, one) -> entry(one)),
+                ProtobufFieldConverter.set(
+                        "pods.entries", proto.getEntriesList(), (_, one) -> entry(one)),
                 proto.getDisconnected());
     }
 
     private static LocalServicePods.Entry entry(LocalPodProto proto)
             throws MalformedRecordException {
         return new LocalServicePods.Entry(
-                WireFields.name("pods.service", proto.getService()),
-                WireFields.name("pods.pod", proto.getPod()),
-                WireFields.address("pods.address", proto.getAddress()),
+                ProtobufFieldConverter.name("pods.service", proto.getService()),
+                ProtobufFieldConverter.name("pods.pod", proto.getPod()),
+                ProtobufFieldConverter.address("pods.address", proto.getAddress()),
                 byNumber(CLAIMS, proto.getClaim(), ReportedState.RUNNING),
-                Math.min(WireFields.count("pods.since", proto.getSince()), 1L << 40),
+                Math.min(ProtobufFieldConverter.count("pods.since", proto.getSince()), 1L << 40),
                 proto.getListed());
     }
 
@@ -325,7 +346,7 @@ final class ServiceCodec {
     }
 
     static PeerLatencies latencies(PeerLatenciesProto proto) throws MalformedRecordException {
-        WireFields.number(
+        ProtobufFieldConverter.number(
                 "latencies.distances",
                 proto.getDistancesCount(),
                 proto.getPeersCount(),
@@ -333,8 +354,8 @@ final class ServiceCodec {
         var distances = new TreeMap<Subject, Integer>();
         for (int i = 0; i < proto.getPeersCount(); i++) {
             distances.put(
-                    WireFields.subject("latencies.peers", proto.getPeers(i)),
-                    WireFields.number(
+                    ProtobufFieldConverter.subject("latencies.peers", proto.getPeers(i)),
+                    ProtobufFieldConverter.number(
                             "latencies.distances",
                             proto.getDistances(i),
                             0,

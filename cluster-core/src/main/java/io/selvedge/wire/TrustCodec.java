@@ -22,27 +22,28 @@ final class TrustCodec {
     static RevocationProto revocation(Payload.Revocation revocation) {
         var proto =
                 RevocationProto.newBuilder()
-                        .setRevoked(WireFields.string(revocation.revoked().bytes()))
+                        .setRevoked(ProtobufFieldConverter.string(revocation.revoked().bytes()))
                         .setReason(revocation.reason());
         if (revocation.holder()
-                instanceof Payload.Revocation.KeyOwner(var node, var name, var address)) {
+                instanceof Payload.Revocation.RevokedKeyOwner(var node, var name, var address)) {
             proto.setNode(node.toString())
                     .setName(name)
-                    .setFabricAddress(WireFields.string(address.bytes()));
+                    .setFabricAddress(ProtobufFieldConverter.string(address.bytes()));
         }
         return proto.build();
     }
 
     static Payload revocation(RevocationProto proto) throws MalformedRecordException {
         return new Payload.Revocation(
-                new RecordPublicKey(WireFields.bytes("revocation.revoked", proto.getRevoked(), 32)),
-                WireFields.text("revocation.reason", proto.getReason()),
+                new RecordPublicKey(
+                        ProtobufFieldConverter.bytes("revocation.revoked", proto.getRevoked(), 32)),
+                ProtobufFieldConverter.text("revocation.reason", proto.getReason()),
                 proto.getNode().isEmpty()
                         ? null
-                        : new Payload.Revocation.KeyOwner(
-                                WireFields.subject("revocation.node", proto.getNode()),
-                                WireFields.name("revocation.name", proto.getName()),
-                                WireFields.address(
+                        : new Payload.Revocation.RevokedKeyOwner(
+                                ProtobufFieldConverter.subject("revocation.node", proto.getNode()),
+                                ProtobufFieldConverter.name("revocation.name", proto.getName()),
+                                ProtobufFieldConverter.address(
                                         "revocation.fabric_address", proto.getFabricAddress())));
     }
 
@@ -55,15 +56,18 @@ final class TrustCodec {
 
     static Payload bundle(TrustBundleProto proto) throws MalformedRecordException {
         var authorities =
-                WireFields.list(
+                ProtobufFieldConverter.list(
                         "trust.authorities",
                         proto.getAuthoritiesList(),
                         (_, one) -> TrustCodec.authority(one));
-        return WireFields.checked("trust.authorities", () -> new Payload.TrustBundle(authorities));
+        return ProtobufFieldConverter.checked(
+                "trust.authorities", () -> new Payload.TrustBundle(authorities));
     }
 
     private static AuthorityProto authority(Authority authority) {
-        var proto = AuthorityProto.newBuilder().setKey(WireFields.string(authority.key().bytes()));
+        var proto =
+                AuthorityProto.newBuilder()
+                        .setKey(ProtobufFieldConverter.string(authority.key().bytes()));
         switch (authority.limits()) {
             case AuthorityConstraints.Unconstrained() ->
                     proto.setUnconstrained(UnconstrainedProto.getDefaultInstance());
@@ -71,14 +75,14 @@ final class TrustCodec {
                     proto.setOfSites(
                             SitesProto.newBuilder()
                                     .addAllSites(sites)
-                                    .addAllPodCidrs(WireFields.cidrs(podCidrs))
-                                    .setFabricCidr(WireFields.cidr(fabricCidr)));
+                                    .addAllPodCidrs(ProtobufFieldConverter.cidrs(podCidrs))
+                                    .setFabricCidr(ProtobufFieldConverter.cidr(fabricCidr)));
         }
         return proto.build();
     }
 
     private static Authority authority(AuthorityProto proto) throws MalformedRecordException {
-        var key = WireFields.bytes("trust.authorities.key", proto.getKey(), 32);
+        var key = ProtobufFieldConverter.bytes("trust.authorities.key", proto.getKey(), 32);
         return new Authority(new RecordPublicKey(key), limits(proto));
     }
 
@@ -99,9 +103,14 @@ final class TrustCodec {
 
     private static AuthorityConstraints sites(SitesProto proto) throws MalformedRecordException {
         return new AuthorityConstraints.LimitedToSites(
-                WireFields.set("trust.authorities.sites", proto.getSitesList(), WireFields::name),
-                WireFields.cidrs("trust.authorities.pod_cidrs", proto.getPodCidrsList()),
-                WireFields.cidr("trust.authorities.fabric_cidr", proto.getFabricCidr()));
+                ProtobufFieldConverter.set(
+                        "trust.authorities.sites",
+                        proto.getSitesList(),
+                        ProtobufFieldConverter::name),
+                ProtobufFieldConverter.cidrs(
+                        "trust.authorities.pod_cidrs", proto.getPodCidrsList()),
+                ProtobufFieldConverter.cidr(
+                        "trust.authorities.fabric_cidr", proto.getFabricCidr()));
     }
 
     static RosterProto roster(Payload.Roster roster) {
@@ -109,23 +118,26 @@ final class TrustCodec {
                 .setPublication(roster.publication())
                 .setSlice(roster.slice())
                 .setSlices(roster.slices())
-                .addAllLive(roster.live().stream().map(WireFields::string).toList())
+                .addAllLive(roster.live().stream().map(ProtobufFieldConverter::string).toList())
                 .build();
     }
 
     static Payload roster(RosterProto proto) throws MalformedRecordException {
-        long publication = WireFields.count("roster.publication", proto.getPublication());
+        long publication =
+                ProtobufFieldConverter.count("roster.publication", proto.getPublication());
         if (publication == 0) {
             throw new MalformedRecordException("roster.publication", "is missing");
         }
-        int slices = WireFields.number("roster.slices", proto.getSlices(), 1, Integer.MAX_VALUE);
-        int slice = WireFields.number("roster.slice", proto.getSlice(), 0, slices - 1);
-        var live = WireFields.set("roster.live", proto.getLiveList(), TrustCodec::hash);
-        return WireFields.checked(
+        int slices =
+                ProtobufFieldConverter.number(
+                        "roster.slices", proto.getSlices(), 1, Integer.MAX_VALUE);
+        int slice = ProtobufFieldConverter.number("roster.slice", proto.getSlice(), 0, slices - 1);
+        var live = ProtobufFieldConverter.set("roster.live", proto.getLiveList(), TrustCodec::hash);
+        return ProtobufFieldConverter.checked(
                 "roster.live", () -> new Payload.Roster(publication, slice, slices, live));
     }
 
     private static Bytes hash(String field, ByteString value) throws MalformedRecordException {
-        return WireFields.bytes(field, value, Payload.Roster.HASH_SIZE);
+        return ProtobufFieldConverter.bytes(field, value, Payload.Roster.HASH_SIZE);
     }
 }

@@ -4,7 +4,7 @@ package io.selvedge.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.replication.index.RecordSet.MergeResult;
+import io.selvedge.replication.index.IndexedRecordSet.MergeResult;
 import io.selvedge.wire.MalformedRecordException;
 import org.junit.jupiter.api.Test;
 

@@ -4,7 +4,7 @@ package io.selvedge.bench;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -19,13 +19,13 @@ import java.util.List;
 final class EdgeRecords {
     private static final int VERSIONS = 1_024;
 
-    private final RecordSet initial;
+    private final IndexedRecordSet initial;
     private final List<SignedRecord> versions = new ArrayList<>();
-    private RecordSet current;
+    private IndexedRecordSet current;
     private int next;
 
     EdgeRecords(LargeFabric fabric) {
-        initial = new RecordSet(signed(fabric.edgeRecords()));
+        initial = new IndexedRecordSet(signed(fabric.edgeRecords()));
         current = initial.copy();
         for (int version = 2; version < VERSIONS; version++) {
             versions.addAll(signed(List.of(fabric.endpoint(2, version))));
@@ -50,7 +50,7 @@ final class EdgeRecords {
                 .toList();
     }
 
-    RecordSet records() {
+    IndexedRecordSet records() {
         return current;
     }
 

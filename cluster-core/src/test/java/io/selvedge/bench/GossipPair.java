@@ -8,7 +8,7 @@ import io.selvedge.replication.gossip.Gossip;
 import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
 import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ScopeSubscriptions;
 import java.time.Instant;
@@ -56,7 +56,8 @@ final class GossipPair {
 
     private Gossip node(Collection<SignedRecord> records, ScopeSubscriptions subscriptions) {
         var gossip =
-                new Gossip(Set.of(), new RecordSet(records), _ -> true, GossipSettings.DEFAULT);
+                new Gossip(
+                        Set.of(), new IndexedRecordSet(records), _ -> true, GossipSettings.DEFAULT);
         gossip.on(new Gossip.SubscriptionsChanged(subscriptions), now, random);
         gossip.on(new Gossip.QuotasChanged(_ -> RecordQuota.AUTHORITY), now, random);
         return gossip;

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.replication.index.RecordSet.MergeResult;
+import io.selvedge.replication.index.IndexedRecordSet.MergeResult;
 import io.selvedge.replication.record.SignedRecord;
 import org.openjdk.jmh.annotations.Benchmark;
 

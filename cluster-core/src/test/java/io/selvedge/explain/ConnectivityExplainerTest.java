@@ -5,9 +5,9 @@ package io.selvedge.explain;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
-import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.model.Problem;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
@@ -67,7 +67,9 @@ class ConnectivityExplainerTest {
                         Requirement.FILTER,
                         Requirement.ROUTE,
                         Requirement.PROBES);
-        assertThat(explanation.links()).extracting(CheckResult::state).containsOnly(State.OK);
+        assertThat(explanation.links())
+                .extracting(CheckResult::state)
+                .containsOnly(CheckOutcome.OK);
         assertThat(rootCause(explanation)).isEmpty();
         assertThat(check(explanation, Requirement.COMMUNITY).message()).isEqualTo("community line");
         assertThat(check(explanation, Requirement.COMMUNITY).records())
@@ -143,7 +145,7 @@ class ConnectivityExplainerTest {
                 PathHealth.HEALTHY,
                 new Fault(FailureStage.RELAYED, Problem.error("chain X drops IKE")));
         assertThat(explain("node2").links())
-                .filteredOn(each -> each.state() != State.OK)
+                .filteredOn(each -> each.state() != CheckOutcome.OK)
                 .singleElement()
                 .satisfies(each -> {
                     assertThat(each.link()).isEqualTo(Requirement.PATH);
@@ -215,7 +217,7 @@ class ConnectivityExplainerTest {
         faults.put(component, "nft: no space");
         var explanation = explain("node2");
         assertThat(rootCause(explanation)).isEmpty();
-        assertThat(check(explanation, link).state()).isEqualTo(State.DEGRADED);
+        assertThat(check(explanation, link).state()).isEqualTo(CheckOutcome.DEGRADED);
         assertThat(check(explanation, link).message()).contains("no space");
     }
 
@@ -224,7 +226,7 @@ class ConnectivityExplainerTest {
         paths.clear();
         health.clear();
         assertThat(explain("node2").links())
-                .filteredOn(each -> each.state() == State.UNKNOWN)
+                .filteredOn(each -> each.state() == CheckOutcome.UNKNOWN)
                 .extracting(CheckResult::link)
                 .containsExactly(Requirement.PATH, Requirement.IKE, Requirement.PROBES);
     }
@@ -239,7 +241,7 @@ class ConnectivityExplainerTest {
     private ConnectivityExplanation explain(String target) {
         var plan = Fabrics.plan(1, view);
         return ConnectivityExplainer.explain(
-                new ConnectivitySnapshot(view, plan, paths, health, faults, NOW), target);
+                new ConnectivityExplainerInputs(view, plan, paths, health, faults, NOW), target);
     }
 
     private static CheckResult check(ConnectivityExplanation explanation, Requirement link) {
@@ -270,7 +272,7 @@ class ConnectivityExplainerTest {
     private static Optional<ConnectivityExplanation.CheckResult> rootCause(
             ConnectivityExplanation explanation) {
         return explanation.links().stream()
-                .filter(each -> each.state() == ConnectivityExplanation.State.FAILED)
+                .filter(each -> each.state() == ConnectivityExplanation.CheckOutcome.FAILED)
                 .min(ConnectivityExplanation.BY_CAUSE);
     }
 }

@@ -82,7 +82,7 @@ class AkkaClusterConfigTest {
 
             assertThat(perSecond).isLessThan(0.5);
             assertThat(akka.getString("scheduler.implementation"))
-                    .isEqualTo(DeadlineScheduler.class.getName());
+                    .isEqualTo(TicklessAkkaScheduler.class.getName());
         }
     }
 

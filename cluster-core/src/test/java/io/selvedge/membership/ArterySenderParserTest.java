@@ -32,7 +32,7 @@ class ArterySenderParserTest {
     void acceptsForwardedMessageOnlyFromCloudNode(
             boolean senderIsCloud, IpAddress sender, @TempDir Path directory) throws IOException {
         try (var nodes = new TestNodes(directory)) {
-            var mailboxes = new MailboxMonitor(_ -> {});
+            var mailboxes = new MailboxLimiter(_ -> {});
             mailboxes
                     .joinLimiter()
                     .exempt(senderIsCloud ? List.of(CLOUD1, sender) : List.of(CLOUD1));

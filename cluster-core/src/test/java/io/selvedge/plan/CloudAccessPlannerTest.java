@@ -40,7 +40,7 @@ class CloudAccessPlannerTest {
                                 .ip())
                 .containsKey(UNREACHABLE)
                 .doesNotContainKey(ROUTE);
-        assertThat(HostNetwork.UNKNOWN.withEdgeRoutes(plan, Set.of()).ip())
+        assertThat(UnderlayPrefixesAndRoutes.UNKNOWN.withEdgeRoutes(plan, Set.of()).ip())
                 .containsKey(UNREACHABLE);
     }
 

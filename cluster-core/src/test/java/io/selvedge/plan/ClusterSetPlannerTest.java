@@ -23,8 +23,8 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.RemoteClusterRoutes.State;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
+import io.selvedge.plan.FilterResource.AllowedCidrPair;
 import io.selvedge.plan.FilterResource.AllowedOverlaySender;
-import io.selvedge.plan.FilterResource.AllowedPair;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.service.ServiceRulesNodeConfig;
 import io.selvedge.replication.trust.View;
@@ -51,7 +51,7 @@ class ClusterSetPlannerTest {
     }
 
     private static boolean allows(Plan plan, Cidr from, Cidr to) {
-        return all(plan, AllowedPair.class).stream()
+        return all(plan, AllowedCidrPair.class).stream()
                 .anyMatch(pair -> pair.source().contains(from) && pair.destination().contains(to));
     }
 
@@ -142,7 +142,7 @@ class ClusterSetPlannerTest {
         var view = translatedByHost(lan.toString(), "10.101.0.0/16");
 
         assertThat(view.clusterSet().translation().translates()).isTrue();
-        assertThat(all(MEMBER.plan(CONNECTOR, view), FilterResource.AllowedPair.class))
+        assertThat(all(MEMBER.plan(CONNECTOR, view), FilterResource.AllowedCidrPair.class))
                 .noneMatch(pair -> pair.destination().overlaps(lan));
     }
 
@@ -294,7 +294,7 @@ class ClusterSetPlannerTest {
         assertThat(allows(plan, MEMBER.pods(EDGE, false), scattered.last())).isTrue();
         assertThat(allows(plan, HOST.pods(EDGE, false), scattered.last())).isTrue();
         assertThat(allows(plan, HOST.pods(EDGE, false), FLANNEL.range(false))).isFalse();
-        assertThat(all(plan, AllowedPair.class).size()).isLessThan(10 * scattered.size());
+        assertThat(all(plan, AllowedCidrPair.class).size()).isLessThan(10 * scattered.size());
     }
 
     @Test
@@ -378,7 +378,7 @@ class ClusterSetPlannerTest {
     @Test
     void lanThatOverlapsAnotherClusterStaysReachableAndIsReported() {
         var lan = HOST.pods(EDGE, false);
-        var network = new HostNetwork(new TreeSet<>(List.of(lan)), new TreeMap<>());
+        var network = new UnderlayPrefixesAndRoutes(new TreeSet<>(List.of(lan)), new TreeMap<>());
         var view = MEMBER.joined();
 
         var inside = network.withOverlapExceptions(MEMBER.plan(EDGE, view), view);
@@ -387,8 +387,9 @@ class ClusterSetPlannerTest {
         assertThat(network.overlaps(view)).containsEntry(lan, HOST.range(false));
         assertThat(inside.filter())
                 .as("packets for remote pods must not reach the LAN")
-                .containsKey(new FilterResource.UnderlayPrefix(lan).key())
-                .doesNotContainKey(new FilterResource.LanPrefix(lan).key());
-        assertThat(outside.filter()).containsKey(new FilterResource.LanPrefix(lan).key());
+                .containsKey(new FilterResource.OverlappingUnderlayPrefix(lan).key())
+                .doesNotContainKey(new FilterResource.UnallocatedLanOverlap(lan).key());
+        assertThat(outside.filter())
+                .containsKey(new FilterResource.UnallocatedLanOverlap(lan).key());
     }
 }

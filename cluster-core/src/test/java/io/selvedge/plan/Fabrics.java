@@ -275,7 +275,7 @@ public final class Fabrics {
                     subject(number),
                     key(0),
                     new Scope.OfNode(subject(number)),
-                    new Payload.Observation(
+                    new Payload.ObservedNatEndpoint(
                             underlay(number), 4500, shape.attachment() == Attachment.NATED));
         }
     }

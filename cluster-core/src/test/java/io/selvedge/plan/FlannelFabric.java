@@ -6,7 +6,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
@@ -45,11 +45,14 @@ public final class FlannelFabric {
                     List.of());
 
     /** The host network of the cloud agent. */
-    public static final HostNetwork HOST =
-            new HostNetwork(
+    public static final UnderlayPrefixesAndRoutes HOST =
+            new UnderlayPrefixesAndRoutes(
                     new TreeSet<>(),
                     new TreeMap<>(
-                            Map.of(pods(0), new HostNetwork.Router(pods(0).base(), "flannel.1"))));
+                            Map.of(
+                                    pods(0),
+                                    new UnderlayPrefixesAndRoutes.Router(
+                                            pods(0).base(), "flannel.1"))));
 
     private FlannelFabric() {}
 
@@ -124,7 +127,7 @@ public final class FlannelFabric {
                         Fabrics.key(256 + number),
                         Fabrics.ikeKey(number),
                         Bytes.EMPTY,
-                        new CloudToEdgePolicy(denied, new TreeSet<>()),
+                        new CloudToEdgeAccess(denied, new TreeSet<>()),
                         0),
                 version);
     }

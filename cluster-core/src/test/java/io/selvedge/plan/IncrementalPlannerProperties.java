@@ -16,7 +16,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
-import io.selvedge.plan.FilterResource.AllowedPair;
+import io.selvedge.plan.FilterResource.AllowedCidrPair;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.trust.View;
 import io.selvedge.testing.TestPayloads;
@@ -204,7 +204,7 @@ class IncrementalPlannerProperties {
     void relayedPairCitesCurrentVersionOfItsCommunity() {
         var view = Fabrics.view(fabric());
         var plan = Fabrics.plan(0, view);
-        var pair = plan.filter().get(new AllowedPair(Fabrics.pods(1), Fabrics.pods(2)).key());
+        var pair = plan.filter().get(new AllowedCidrPair(Fabrics.pods(1), Fabrics.pods(2)).key());
         var community = Objects.requireNonNull(view.communities().get("line-0"));
 
         assertThat(plan.reasonFor(Objects.requireNonNull(pair)))
@@ -232,7 +232,7 @@ class IncrementalPlannerProperties {
         var without = new ArrayList<>(all);
         boolean removed =
                 without.removeIf(each ->
-                        each.payload() instanceof Payload.Observation
+                        each.payload() instanceof Payload.ObservedNatEndpoint
                                 && each.header().subject().equals(Fabrics.subject(3)));
         assertThat(removed).isTrue();
         var other = new IncrementalPlanner(Fabrics.subject(6), Fabrics.DEFAULTS);
@@ -326,12 +326,12 @@ class IncrementalPlannerProperties {
     @Test
     void connectorAllowsEachCommunityPairOnce() {
         var view = Fabrics.view(fabric());
-        var pairs = new HashSet<AllowedPair>();
+        var pairs = new HashSet<AllowedCidrPair>();
         Fabrics.plan(0, view)
                 .filter()
                 .values()
                 .forEach(planned -> {
-                    if (planned.resource() instanceof AllowedPair pair) {
+                    if (planned.resource() instanceof AllowedCidrPair pair) {
                         assertThat(pairs.add(pair)).isTrue();
                     }
                 });

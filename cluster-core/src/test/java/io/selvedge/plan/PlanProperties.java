@@ -8,8 +8,8 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
-import io.selvedge.plan.FilterResource.AllowedPair;
-import io.selvedge.plan.PeerPlan.Kind;
+import io.selvedge.plan.FilterResource.AllowedCidrPair;
+import io.selvedge.plan.PeerPlan.PeeringReason;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
@@ -133,7 +133,7 @@ class PlanProperties {
             for (int b = 1; b < fabric.nodes(); b++) {
                 if (a != b) {
                     boolean shareCommunity = shareCommunity(fabric, a, b);
-                    var allowed = new AllowedPair(Fabrics.pods(a), Fabrics.pods(b)).key();
+                    var allowed = new AllowedCidrPair(Fabrics.pods(a), Fabrics.pods(b)).key();
                     boolean arePeers = shareCommunity || backbone(fabric, a, b);
                     assertThat(plan.peers().containsKey(Fabrics.subject(b))).isEqualTo(arePeers);
                     assertThat(plan.filter().containsKey(allowed)).isEqualTo(shareCommunity);
@@ -152,10 +152,10 @@ class PlanProperties {
             for (int b = 1; b < fabric.nodes(); b++) {
                 var peer = peer(view, a, b);
                 if (a == b || !backbone(fabric, a, b) || shareCommunity(fabric, a, b)) {
-                    assertThat(peer == null || peer.kind() != Kind.BACKBONE).isTrue();
+                    assertThat(peer == null || peer.kind() != PeeringReason.BACKBONE).isTrue();
                     continue;
                 }
-                assertThat(Objects.requireNonNull(peer).kind()).isEqualTo(Kind.BACKBONE);
+                assertThat(Objects.requireNonNull(peer).kind()).isEqualTo(PeeringReason.BACKBONE);
                 var connection = peer.connection();
                 if (connection != null) {
                     var here = Fabrics.fabricAddress(a).asCidr();
@@ -302,7 +302,7 @@ class PlanProperties {
         var view = Fabrics.view(fabric.records());
         for (int node = 1; node < fabric.nodes(); node++) {
             var peers = Fabrics.plan(node, view).peers().values();
-            assertThat(peers).anyMatch(peer -> peer.kind() == Kind.CONNECTOR);
+            assertThat(peers).anyMatch(peer -> peer.kind() == PeeringReason.CONNECTOR);
             assertThat(peers).allMatch(peer -> !peer.reason().records().isEmpty());
         }
     }

@@ -3,7 +3,7 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.ActiveConnectors;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.Payload;
@@ -11,7 +11,7 @@ import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.Endpoint;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Payload.Observation;
+import io.selvedge.model.Payload.ObservedNatEndpoint;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
@@ -140,8 +140,9 @@ public final class RandomRecordChanges {
                             List.of(Fabrics.underlay(100 + anyNode())),
                             current.port(),
                             current.capability());
-            case Observation current ->
-                    new Observation(current.address(), current.port(), random.nextBoolean());
+            case ObservedNatEndpoint current ->
+                    new ObservedNatEndpoint(
+                            current.address(), current.port(), random.nextBoolean());
             default -> payload;
         };
     }
@@ -178,7 +179,7 @@ public final class RandomRecordChanges {
                 field == 9 ? Fabrics.ikeKey(otherNumber()) : current.ikeKey(),
                 current.possession(),
                 field == 6
-                        ? new CloudToEdgePolicy(random.nextInt(3) == 0, addresses)
+                        ? new CloudToEdgeAccess(random.nextInt(3) == 0, addresses)
                         : current.access(),
                 current.publicPort());
     }

@@ -149,7 +149,8 @@ class RemoteEdgePlannerTest {
     void exhaustedDataBudgetEndsTheTunnel() {
         var exhausted = new UplinkChoice(List.of(), List.of(), null, true, List.of());
         assertRelayed(
-                exhausted.applyTo(plan(at("203.0.113.2")), HostNetwork.UNKNOWN), "data budget");
+                exhausted.applyTo(plan(at("203.0.113.2")), UnderlayPrefixesAndRoutes.UNKNOWN),
+                "data budget");
     }
 
     @Test

@@ -45,7 +45,7 @@ class UplinkChoiceTest {
     void keepsPlanOnHostWithSingleUplink() {
         assertThat(
                         new UplinkChoice(List.of(V4, V6), List.of(), null, false, List.of())
-                                .applyTo(plan, HostNetwork.UNKNOWN))
+                                .applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN))
                 .isSameAs(plan);
     }
 
@@ -53,7 +53,7 @@ class UplinkChoiceTest {
     void bindsOffSiteConnectionsToUplinkAddress() {
         var moved =
                 new UplinkChoice(List.of(V4), List.of(V4), null, false, List.of())
-                        .applyTo(plan, HostNetwork.UNKNOWN);
+                        .applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN);
 
         assertThat(to(0, moved).localAddress()).isEqualTo(V4.address());
         assertThat(moved.relay())
@@ -73,7 +73,7 @@ class UplinkChoiceTest {
     void keepsOnlySitePeersWhenAllUplinksAreExhausted() {
         var exhausted =
                 new UplinkChoice(List.of(), List.of(V4), null, true, List.of())
-                        .applyTo(plan, HostNetwork.UNKNOWN);
+                        .applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN);
 
         assertThat(exhausted.peers()).containsOnlyKeys(subject(2));
         assertThat(exhausted.relay()).doesNotContainKey(to(0, plan).key());
@@ -84,17 +84,18 @@ class UplinkChoiceTest {
     void omitsPeerReachableOnlyByExhaustedUplink() {
         var choice =
                 new UplinkChoice(List.of(V6), List.of(V4, V6), null, false, List.of(V4.address()));
-        assertThat(choice.applyTo(plan, HostNetwork.UNKNOWN).peers()).containsOnlyKeys(subject(2));
+        assertThat(choice.applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN).peers())
+                .containsOnlyKeys(subject(2));
     }
 
     @Test
     void usesNat64OnlyForAddressesWithoutRoute() {
         var choice = new UplinkChoice(List.of(V6), List.of(), WELL_KNOWN, false, List.of());
         var localNetwork =
-                new HostNetwork(
+                new UnderlayPrefixesAndRoutes(
                         new TreeSet<>(List.of(Cidr.of(Fabrics.underlay(0), 24))), new TreeMap<>());
 
-        assertThat(to(0, choice.applyTo(plan, HostNetwork.UNKNOWN)).remoteAddresses())
+        assertThat(to(0, choice.applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN)).remoteAddresses())
                 .startsWith(WELL_KNOWN.embed(Fabrics.underlay(0)));
         assertThat(choice.applyTo(plan, localNetwork)).isSameAs(plan);
     }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
-import io.selvedge.model.Report.Gap;
+import io.selvedge.model.Report.LostReportsPlaceholder;
 import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.ReportCause;
@@ -69,7 +69,10 @@ class OutboxTest {
         assertThat(reports(outbox.due(0)))
                 .singleElement()
                 .isInstanceOfSatisfying(
-                        Gap.class, gap -> assertThat(gap.reason()).isEqualTo(Gap.LossCause.DISK));
+                        LostReportsPlaceholder.class,
+                        gap ->
+                                assertThat(gap.reason())
+                                        .isEqualTo(LostReportsPlaceholder.LossCause.DISK));
     }
 
     @Test
@@ -236,8 +239,8 @@ class OutboxTest {
         }
         assertThat(retained.getFirst())
                 .isEqualTo(
-                        new Gap(
-                                Gap.LossCause.NO_ROOM,
+                        new LostReportsPlaceholder(
+                                LostReportsPlaceholder.LossCause.NO_ROOM,
                                 4,
                                 new HybridTimestamp(NOW.toEpochMilli(), 1)));
         assertThat(retained.stream().mapToLong(Report::numbers).sum()).isEqualTo(added);
@@ -253,15 +256,16 @@ class OutboxTest {
         var retained = retainedReports();
         assertThat(retained.getFirst())
                 .isInstanceOfSatisfying(
-                        Gap.class,
+                        LostReportsPlaceholder.class,
                         gap -> {
-                            assertThat(gap.reason()).isEqualTo(Gap.LossCause.NO_ROOM);
+                            assertThat(gap.reason())
+                                    .isEqualTo(LostReportsPlaceholder.LossCause.NO_ROOM);
                             assertThat(gap.since().millis())
                                     .isEqualTo(NOW.plusSeconds(1).toEpochMilli());
                             assertThat(gap.numbers()).isEqualTo(500 - (retained.size() - 1));
                         });
         assertThat(retained.getLast()).isEqualTo(decision(500));
-        assertThat(retained.stream().filter(Gap.class::isInstance)).hasSize(1);
+        assertThat(retained.stream().filter(LostReportsPlaceholder.class::isInstance)).hasSize(1);
         assertThat(outbox.status().bytes()).isLessThanOrEqualTo(SMALL.bytesMax());
     }
 
@@ -320,7 +324,7 @@ class OutboxTest {
         assertThat(reports(List.of(batch)))
                 .satisfiesExactly(
                         three -> assertThat(three).isEqualTo(decision(3)),
-                        gap -> assertThat(gap).isInstanceOf(Gap.class),
+                        gap -> assertThat(gap).isInstanceOf(LostReportsPlaceholder.class),
                         five -> assertThat(five).isEqualTo(decision(5)));
     }
 
@@ -331,7 +335,8 @@ class OutboxTest {
             outbox.add(decision(i), NOW);
         }
         write();
-        file.removeIf(line -> line instanceof OutboxLine.Entry(_, long number, _) && number == 2);
+        file.removeIf(
+                line -> line instanceof OutboxLine.ReportLine(_, long number, _) && number == 2);
         outbox = open(true, 9);
         welcome(9, 2, 0, false);
         write();
@@ -339,7 +344,10 @@ class OutboxTest {
         assertThat(reports(List.of(batch)))
                 .startsWith(
                         decision(1),
-                        new Gap(Gap.LossCause.DISK, 1, new HybridTimestamp(NOW.toEpochMilli(), 2)))
+                        new LostReportsPlaceholder(
+                                LostReportsPlaceholder.LossCause.DISK,
+                                1,
+                                new HybridTimestamp(NOW.toEpochMilli(), 2)))
                 .contains(decision(3));
         assertThat(batch.reports().stream().map(TimestampedReport::hlc))
                 .isSorted()
@@ -408,7 +416,7 @@ class OutboxTest {
         outbox.compact();
         return ((Outbox.Rewrite) outbox.pending())
                 .lines().stream()
-                        .map(line -> line instanceof OutboxLine.Entry entry ? entry : null)
+                        .map(line -> line instanceof OutboxLine.ReportLine entry ? entry : null)
                         .filter(Objects::nonNull)
                         .map(entry -> entry.timestamped().report())
                         .toList();

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
-import io.selvedge.model.Report.Gap;
+import io.selvedge.model.Report.LostReportsPlaceholder;
 import io.selvedge.model.ReportCause;
 import io.selvedge.model.TimestampedReport;
 import io.selvedge.report.ReceivedReportTracker.MissingRange;
@@ -77,13 +77,19 @@ class ReceivedReportTrackerTest {
     @Test
     void acceptsRemainderOfGrownGap() {
         var accepted = opened.accept(batch(1, 1, 1, 3)).next();
-        var gap = new Gap(Gap.LossCause.NO_ROOM, 6, HybridTimestamp.ZERO);
+        var gap =
+                new LostReportsPlaceholder(
+                        LostReportsPlaceholder.LossCause.NO_ROOM, 6, HybridTimestamp.ZERO);
         var grown = new Batch(1, 2, 2, List.of(reported(gap)));
         assertThat(accepted.accept(grown).fresh())
                 .containsExactly(
                         new NumberedReport(
                                 4,
-                                reported(new Gap(Gap.LossCause.NO_ROOM, 4, HybridTimestamp.ZERO))));
+                                reported(
+                                        new LostReportsPlaceholder(
+                                                LostReportsPlaceholder.LossCause.NO_ROOM,
+                                                4,
+                                                HybridTimestamp.ZERO))));
         assertThat(accepted.accept(grown).next().lastAccepted(1)).isEqualTo(7);
     }
 
@@ -117,7 +123,7 @@ class ReceivedReportTrackerTest {
                 .containsKey(inbox.epoch());
     }
 
-    private static Stream<Long> numbers(ReceivedReportTracker.Accepted accepted) {
+    private static Stream<Long> numbers(ReceivedReportTracker.BatchAcceptResult accepted) {
         return accepted.fresh().stream().map(NumberedReport::number);
     }
 

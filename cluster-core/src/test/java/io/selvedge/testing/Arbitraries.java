@@ -15,7 +15,6 @@ import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
-import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.ExportedEdge;
 import io.selvedge.model.ExportedService;
@@ -37,6 +36,7 @@ import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.RemoteEdgeTunnels;
 import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
@@ -57,7 +57,7 @@ public final class Arbitraries {
                     Map.entry(Payload.NodeGrant.class, any(nodeGrants())),
                     Map.entry(Payload.Community.class, any(communities())),
                     Map.entry(Payload.Endpoint.class, any(endpoints())),
-                    Map.entry(Payload.Observation.class, any(observations())),
+                    Map.entry(Payload.ObservedNatEndpoint.class, any(observations())),
                     Map.entry(Payload.Revocation.class, any(revocations())),
                     Map.entry(Payload.TrustBundle.class, any(trustBundles())),
                     Map.entry(Payload.Roster.class, any(rosters())),
@@ -226,9 +226,9 @@ public final class Arbitraries {
                 .as(Payload.Endpoint::new);
     }
 
-    public static Arbitrary<Payload.Observation> observations() {
+    public static Arbitrary<Payload.ObservedNatEndpoint> observations() {
         return Combinators.combine(addresses(), ports(), net.jqwik.api.Arbitraries.of(true, false))
-                .as(Payload.Observation::new);
+                .as(Payload.ObservedNatEndpoint::new);
     }
 
     public static Arbitrary<Payload.Revocation> revocations() {
@@ -327,19 +327,19 @@ public final class Arbitraries {
                 .flatMap(spec -> exports().injectNull(0.7).map(spec::withExport));
     }
 
-    private static Arbitrary<ClusterSetExport> exports() {
+    private static Arbitrary<ServiceExportSettings> exports() {
         var entries =
                 net.jqwik.api.Arbitraries.maps(names(), texts()).ofMaxSize(2).map(TreeMap::new);
         return Combinators.combine(
                         net.jqwik.api.Arbitraries.longs()
-                                .between(0, ClusterSetExport.MAX_CREATED_AT),
+                                .between(0, ServiceExportSettings.MAX_CREATED_AT),
                         entries,
                         entries,
                         entries,
                         net.jqwik.api.Arbitraries.of(IpFamily.class).list().ofMaxSize(2),
                         net.jqwik.api.Arbitraries.of(false, true),
                         net.jqwik.api.Arbitraries.of("", "PreferClose", "PreferSameNode"))
-                .as(ClusterSetExport::new);
+                .as(ServiceExportSettings::new);
     }
 
     private static Arbitrary<LocalServicePods> localPods() {

@@ -29,7 +29,7 @@ import io.selvedge.model.PodSelector;
 import io.selvedge.model.PolicySnapshotBucket;
 import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.TransportProtocol;
-import io.selvedge.wire.PolicyCodec;
+import io.selvedge.wire.PolicyRecordCodec;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -58,7 +58,7 @@ public final class PolicyRecordArbitraries {
         return combine(
                         integers().between(0, PolicySnapshotBucket.COUNT - 1),
                         integers().between(0, 9),
-                        contents().map(PolicyCodec::encode).map(Bytes::of))
+                        contents().map(PolicyRecordCodec::encode).map(Bytes::of))
                 .as(PolicySnapshotBucket::new);
     }
 
@@ -104,20 +104,21 @@ public final class PolicyRecordArbitraries {
     private static Arbitrary<NetworkPolicy> policies() {
         Arbitrary<Peer> peers =
                 oneOf(
-                        selectors().map(Peer.Pods::new),
+                        selectors().map(Peer.PodSelectorPeer::new),
                         combine(cidrs(), few(cidrs()))
                                 .as((cidr, except) ->
-                                        new Peer.Network(cidr, new TreeSet<>(except))),
-                        names().map(Peer.Unsupported::new));
+                                        new Peer.CidrPeer(cidr, new TreeSet<>(except))),
+                        names().map(Peer.UnsupportedPeer::new));
         var protocols = net.jqwik.api.Arbitraries.of(TransportProtocol.class);
         var numbers = integers().between(0, 0xffff);
         Arbitrary<Port> ports =
                 oneOf(
                         combine(protocols, numbers, numbers)
                                 .as((protocol, a, b) ->
-                                        new Port.Range(protocol, Math.min(a, b), Math.max(a, b))),
-                        combine(protocols, names()).as(Port.Named::new),
-                        names().map(name -> new Port.Named(null, name)));
+                                        new Port.NumericPortRange(
+                                                protocol, Math.min(a, b), Math.max(a, b))),
+                        combine(protocols, names()).as(Port.NamedContainerPort::new),
+                        names().map(name -> new Port.NamedContainerPort(null, name)));
         var rules =
                 combine(texts(), net.jqwik.api.Arbitraries.of(Action.class), few(peers), few(ports))
                         .as(Rule::new);

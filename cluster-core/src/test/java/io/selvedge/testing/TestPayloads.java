@@ -6,7 +6,7 @@ import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
@@ -74,7 +74,7 @@ public final class TestPayloads {
                 recordKey,
                 ikeKey,
                 Bytes.EMPTY,
-                CloudToEdgePolicy.PODS_ONLY,
+                CloudToEdgeAccess.PODS_ONLY,
                 0);
     }
 

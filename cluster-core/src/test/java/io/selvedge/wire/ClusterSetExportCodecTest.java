@@ -11,8 +11,8 @@ import static io.selvedge.plan.service.GlobalServiceFixture.till;
 import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.ExportedService;
+import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.Port;
@@ -37,7 +37,7 @@ class ClusterSetExportCodecTest {
 
     @Test
     void fitsLargestExportIntoRecords() {
-        var annotations = Map.of("a", "x".repeat(ClusterSetExport.MAX_METADATA_BYTES - 9));
+        var annotations = Map.of("a", "x".repeat(ServiceExportSettings.MAX_METADATA_BYTES - 9));
         var appProtocols = new TreeMap<String, String>();
         var ports = new TreeSet<Port>();
         for (int i = 1; i <= 100; i++) {

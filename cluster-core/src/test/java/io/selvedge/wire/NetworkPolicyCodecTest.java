@@ -41,13 +41,14 @@ class NetworkPolicyCodecTest {
                         .addPeers(PolicyPeerProto.newBuilder().setPods(UNKNOWN_OPERATOR));
 
         assertThat(decode(policy(2, rule)).peers())
-                .containsExactly(new Peer.Unsupported("peer"), new Peer.Unsupported("operator"));
+                .containsExactly(
+                        new Peer.UnsupportedPeer("peer"), new Peer.UnsupportedPeer("operator"));
     }
 
     @Test
     void unknownPortNeverWidensAcceptOrNarrowsDeny() throws MalformedRecordException {
         assertThat(decode(policy(2, rule(1).addPorts(UNKNOWN_PORT).addPorts(HTTP))).ports())
-                .containsExactly(new Port.Range(TransportProtocol.TCP, 80, 80));
+                .containsExactly(new Port.NumericPortRange(TransportProtocol.TCP, 80, 80));
         assertThat(decode(policy(2, rule(1).addPorts(PolicyPortProto.getDefaultInstance()))))
                 .isEqualTo(closed(Action.ACCEPT, "ports"));
         assertThat(decode(policy(1, rule(2).addPorts(UNKNOWN_PORT).addPorts(HTTP))))
@@ -71,7 +72,7 @@ class NetworkPolicyCodecTest {
     }
 
     private static Rule closed(Action action, String field) {
-        return new Rule("", action, List.of(new Peer.Unsupported(field)), List.of());
+        return new Rule("", action, List.of(new Peer.UnsupportedPeer(field)), List.of());
     }
 
     private static PolicyRuleProto.Builder rule(int action) {

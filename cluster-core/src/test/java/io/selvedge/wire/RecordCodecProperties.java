@@ -28,7 +28,7 @@ class RecordCodecProperties {
     @Property(tries = 200)
     void policyContentRoundTrips(@ForAll("contents") PolicySnapshotBucket.Content content)
             throws MalformedRecordException {
-        assertThat(PolicyCodec.decode(PolicyCodec.encode(content))).isEqualTo(content);
+        assertThat(PolicyRecordCodec.decode(PolicyRecordCodec.encode(content))).isEqualTo(content);
     }
 
     @Property(tries = 200)
@@ -36,12 +36,12 @@ class RecordCodecProperties {
             @ForAll("contents") PolicySnapshotBucket.Content content,
             @ForAll byte noise,
             @ForAll int at) {
-        byte[] bytes = PolicyCodec.encode(content);
+        byte[] bytes = PolicyRecordCodec.encode(content);
         if (bytes.length > 0) {
             bytes[Math.floorMod(at, bytes.length)] = noise;
         }
         try {
-            PolicyCodec.decode(bytes);
+            PolicyRecordCodec.decode(bytes);
         } catch (MalformedRecordException malformed) {
             assertThat(malformed.field()).isNotEmpty();
         }

@@ -6,7 +6,7 @@ import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.IkeKey;
@@ -131,14 +131,14 @@ final class WireExamples {
                 new Report.Tunnel(CLOUD1, Report.TunnelStage.RELAYED, Report.PathKind.RELAY, cause),
                 new Report.RecordRejected("100.71.0.12", 7, cause),
                 new Report.DriftRepaired("nft", 2, cause),
-                new Report.Gap(
-                        Report.Gap.LossCause.NO_ROOM,
+                new Report.LostReportsPlaceholder(
+                        Report.LostReportsPlaceholder.LossCause.NO_ROOM,
                         12,
                         new HybridTimestamp(1_772_366_400_000L, 1)),
                 new Report.Health(
                         CLOUD1, new HealthChange(HealthChange.Level.DOWN, 3_000, "no reply")),
                 new Report.Fault("underlay", false, cause),
-                new Report.Inventory(CLOUD1, new TreeSet<>(List.of(EDGE1)), true));
+                new Report.PlannedPeerRange(CLOUD1, new TreeSet<>(List.of(EDGE1)), true));
     }
 
     static Stream<ReportMessage> reportMessages() {
@@ -202,7 +202,7 @@ final class WireExamples {
                 RecordPublicKey.ofHex("11".repeat(32)),
                 IkeKey.ofHex("22".repeat(91)),
                 possession,
-                CloudToEdgePolicy.PODS_ONLY,
+                CloudToEdgeAccess.PODS_ONLY,
                 0);
     }
 
@@ -215,7 +215,7 @@ final class WireExamples {
     }
 
     private static Payload observation() {
-        return new Payload.Observation(address("10.99.3.2"), 1027, true);
+        return new Payload.ObservedNatEndpoint(address("10.99.3.2"), 1027, true);
     }
 
     private static Payload revocation() {

@@ -30,18 +30,19 @@ import org.jspecify.annotations.Nullable;
 record AuditEventMapper(
         String summary,
         @Nullable ReportCause cause,
-        @Nullable Origin origin,
+        @Nullable ReporterAndTimestamps origin,
         List<AuditFactChange> changes,
         @Nullable String name,
         @Nullable String event) {
     /**
      * The node that reported an event, and the times at which the event happened and was received.
      */
-    record Origin(String reporter, Instant nodeTime, HybridTimestamp happened, Instant receivedAt) {
+    record ReporterAndTimestamps(
+            String reporter, Instant nodeTime, HybridTimestamp happened, Instant receivedAt) {
         /** Returns the origin of a health change, which happened before its report was created. */
-        Origin backdated(HealthChange change) {
+        ReporterAndTimestamps backdated(HealthChange change) {
             long age = change.ageMillis();
-            return new Origin(
+            return new ReporterAndTimestamps(
                     reporter,
                     nodeTime.minusMillis(age),
                     new HybridTimestamp(Math.max(0, happened.millis() - age), happened.count()),
@@ -123,12 +124,12 @@ record AuditEventMapper(
     }
 
     /** Returns a copy with the cause and the time of a change in health. */
-    AuditEventMapper becauseOf(HealthChange change, Origin reportOrigin) {
+    AuditEventMapper becauseOf(HealthChange change, ReporterAndTimestamps reportOrigin) {
         return because(new ReportCause(change.cause(), List.of(), change.ageMillis() == 0))
                 .reportedBy(reportOrigin.backdated(change));
     }
 
-    AuditEventMapper reportedBy(Origin reportOrigin) {
+    AuditEventMapper reportedBy(ReporterAndTimestamps reportOrigin) {
         return new AuditEventMapper(summary, cause, reportOrigin, changes, name, event);
     }
 

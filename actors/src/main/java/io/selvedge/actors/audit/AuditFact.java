@@ -15,18 +15,18 @@ import org.jspecify.annotations.Nullable;
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "fact")
 @JsonSubTypes({
-    @JsonSubTypes.Type(name = "fabric", value = AuditFact.OfFabric.class),
-    @JsonSubTypes.Type(name = "node", value = AuditFact.OfNode.class),
+    @JsonSubTypes.Type(name = "fabric", value = AuditFact.DeclaredFabricSettings.class),
+    @JsonSubTypes.Type(name = "node", value = AuditFact.DeclaredNodeAttributes.class),
     @JsonSubTypes.Type(name = "allocation", value = AuditFact.NodeAllocation.class),
-    @JsonSubTypes.Type(name = "rejection", value = AuditFact.Rejection.class),
+    @JsonSubTypes.Type(name = "rejection", value = AuditFact.AllocationRejection.class),
     @JsonSubTypes.Type(name = "health", value = AuditFact.Health.class),
-    @JsonSubTypes.Type(name = "tunnel-end", value = AuditFact.TunnelEnd.class),
-    @JsonSubTypes.Type(name = "community", value = AuditFact.OfCommunity.class),
-    @JsonSubTypes.Type(name = "service", value = AuditFact.OfService.class)
+    @JsonSubTypes.Type(name = "tunnel-end", value = AuditFact.ReportedTunnelState.class),
+    @JsonSubTypes.Type(name = "community", value = AuditFact.CommunityDeclaration.class),
+    @JsonSubTypes.Type(name = "service", value = AuditFact.DeclaredService.class)
 })
 public sealed interface AuditFact {
     /** The settings of the fabric. */
-    record OfFabric(
+    record DeclaredFabricSettings(
             String cluster,
             List<String> clusterCidrs,
             List<String> serviceCidrs,
@@ -38,7 +38,7 @@ public sealed interface AuditFact {
      *
      * @param backbone the ids of the peers to which the node has tunnels for control traffic only
      */
-    record OfNode(
+    record DeclaredNodeAttributes(
             String name,
             List<String> roles,
             String site,
@@ -52,7 +52,7 @@ public sealed interface AuditFact {
     record NodeAllocation(String fabricAddress, List<String> podCidrs) implements AuditFact {}
 
     /** The reason why a node's request for addresses and keys was rejected. */
-    record Rejection(String message) implements AuditFact {}
+    record AllocationRejection(String message) implements AuditFact {}
 
     /**
      * The reported health of a node or tunnel.
@@ -70,12 +70,13 @@ public sealed interface AuditFact {
      * @param undated whether it is unknown when the tunnel entered this state; this is the case if
      *     the node did not observe the change and the audit log has no earlier state
      */
-    record TunnelEnd(String reporter, TunnelHealth health, String detail, boolean undated)
+    record ReportedTunnelState(String reporter, TunnelHealth health, String detail, boolean undated)
             implements AuditFact {}
 
     /** The declaration of a Community, with the ids of its member nodes. */
-    record OfCommunity(List<String> members) implements AuditFact {}
+    record CommunityDeclaration(List<String> members) implements AuditFact {}
 
     /** The declaration of a service. */
-    record OfService(List<String> clusterIps, List<String> ports, int pods) implements AuditFact {}
+    record DeclaredService(List<String> clusterIps, List<String> ports, int pods)
+            implements AuditFact {}
 }

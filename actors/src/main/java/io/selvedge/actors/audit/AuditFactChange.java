@@ -84,8 +84,9 @@ public record AuditFactChange(String part, @Nullable AuditFact fact, boolean pre
                 && reporter != null) {
             return null;
         }
-        return preexisting && previous == null && fact instanceof AuditFact.TunnelEnd end
-                ? new AuditFact.TunnelEnd(end.reporter(), end.health(), end.detail(), true)
+        return preexisting && previous == null && fact instanceof AuditFact.ReportedTunnelState end
+                ? new AuditFact.ReportedTunnelState(
+                        end.reporter(), end.health(), end.detail(), true)
                 : fact;
     }
 }

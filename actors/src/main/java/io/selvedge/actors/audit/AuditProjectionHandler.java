@@ -13,8 +13,8 @@ import akka.stream.javadsl.Sink;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.actors.entity.EntityId;
-import io.selvedge.actors.persistence.JournalSession;
 import io.selvedge.actors.persistence.PersistenceIds;
+import io.selvedge.actors.persistence.ProjectionJdbcSession;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -31,7 +31,7 @@ import java.util.Optional;
  * Events that have expired also leave gaps; see {@link ExpiredEventsCheckpoint}.
  */
 final class AuditProjectionHandler
-        extends JdbcHandler<List<EventEnvelope<Object>>, JournalSession> {
+        extends JdbcHandler<List<EventEnvelope<Object>>, ProjectionJdbcSession> {
     private final ActorSystem<?> system;
     private final ObjectMapper json;
 
@@ -47,7 +47,7 @@ final class AuditProjectionHandler
     }
 
     @Override
-    public void process(JournalSession session, List<EventEnvelope<Object>> events)
+    public void process(ProjectionJdbcSession session, List<EventEnvelope<Object>> events)
             throws Exception {
         session.withConnection(connection -> {
             var recorder = new JdbcAuditRecorder(connection);

@@ -117,9 +117,9 @@ public interface AuditTrail {
          * The result if no entity has the queried name. {@code near} lists similar names, closest
          * first.
          */
-        record Unknown(String name, List<String> near) implements HistoryResult {}
+        record EntityNotFound(String name, List<String> near) implements HistoryResult {}
 
         /** The result if entities of several kinds have the queried name. */
-        record Ambiguous(String name, List<EntityKind> kinds) implements HistoryResult {}
+        record AmbiguousEntityName(String name, List<EntityKind> kinds) implements HistoryResult {}
     }
 }

@@ -42,7 +42,8 @@ interface EntityNameResolver {
             case 1 -> new Resolution.Entity(entity(matches.firstEntry()));
             default ->
                     new Resolution.Unresolved(
-                            new HistoryResult.Ambiguous(name, List.copyOf(matches.keySet())));
+                            new HistoryResult.AmbiguousEntityName(
+                                    name, List.copyOf(matches.keySet())));
         };
     }
 
@@ -76,11 +77,11 @@ interface EntityNameResolver {
                 .filter(end -> node(end).isEmpty())
                 .findFirst()
                 .map(this::unknown)
-                .orElseGet(() -> new HistoryResult.Unknown(name, List.of()));
+                .orElseGet(() -> new HistoryResult.EntityNotFound(name, List.of()));
     }
 
     private HistoryResult unknown(String name) {
-        return new HistoryResult.Unknown(name, DidYouMean.suggestions(name, allNames()));
+        return new HistoryResult.EntityNotFound(name, DidYouMean.suggestions(name, allNames()));
     }
 
     private static EntityId entity(Map.Entry<EntityKind, String> found) {

@@ -57,8 +57,8 @@ final class FabricEventMapper {
         };
     }
 
-    private static AuditFact.OfFabric fact(FabricIntent fabric) {
-        return new AuditFact.OfFabric(
+    private static AuditFact.DeclaredFabricSettings fact(FabricIntent fabric) {
+        return new AuditFact.DeclaredFabricSettings(
                 fabric.cluster(),
                 texts(fabric.clusterCidrs()),
                 texts(fabric.serviceCidrs()),

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-import io.selvedge.actors.audit.AuditFact.OfFabric;
+import io.selvedge.actors.audit.AuditFact.DeclaredFabricSettings;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record FabricStatus(
         Instant at,
-        @Nullable OfFabric fabric,
+        @Nullable DeclaredFabricSettings fabric,
         List<Node> nodes,
         List<Tunnel> tunnels,
         List<Community> communities,
@@ -56,7 +56,7 @@ public record FabricStatus(
             @Nullable String fabricAddress,
             List<String> podCidrs,
             @Nullable String problem,
-            @Nullable Health health) {}
+            @Nullable NodeHealthPeriod health) {}
 
     /**
      * The health of a node during one period.
@@ -65,7 +65,7 @@ public record FabricStatus(
      * @param cause the reason why the node is not healthy, or null if it is healthy
      * @param until the end of the period, or null if the period has not ended
      */
-    public record Health(
+    public record NodeHealthPeriod(
             String state, @Nullable String cause, Instant since, @Nullable Instant until) {
         /** The cause for a node whose failure only its peers have reported. */
         public static final String UNREACHABLE =

@@ -44,8 +44,8 @@ final class FabricStatusBuilder {
     /** The facts about one node id, which need not belong to a declared node. */
     private static final class NodeFacts {
         private final String id;
-        private final ReportedHealth health = new ReportedHealth();
-        private AuditFact.@Nullable OfNode declared;
+        private final NodeHealthAggregator health = new NodeHealthAggregator();
+        private AuditFact.@Nullable DeclaredNodeAttributes declared;
         private AuditFact.@Nullable NodeAllocation addresses;
         private @Nullable String problem;
         private Instant since = Instant.EPOCH;
@@ -80,13 +80,13 @@ final class FabricStatusBuilder {
     private final Map<String, List<TimestampedFact>> tunnels = new LinkedHashMap<>();
     private final List<TimestampedFact> communities = new ArrayList<>();
     private final SortedMap<String, Service> services = new TreeMap<>();
-    private AuditFact.@Nullable OfFabric fabric;
+    private AuditFact.@Nullable DeclaredFabricSettings fabric;
 
     void add(TimestampedFact dated) {
         var id = dated.entity().id();
         switch (dated.fact()) {
-            case AuditFact.TunnelEnd _ -> factsOfTunnel(id).add(dated);
-            case AuditFact.Rejection value -> factsOfNode(id).problem = value.message();
+            case AuditFact.ReportedTunnelState _ -> factsOfTunnel(id).add(dated);
+            case AuditFact.AllocationRejection value -> factsOfNode(id).problem = value.message();
             case AuditFact.Health value -> {
                 if (value.reporter() == null) {
                     factsOfNode(id).health.add(dated, value);
@@ -94,7 +94,7 @@ final class FabricStatusBuilder {
                     factsOfTunnel(id).add(dated);
                 }
             }
-            case AuditFact.OfNode value -> {
+            case AuditFact.DeclaredNodeAttributes value -> {
                 var node = factsOfNode(id);
                 node.declared = value;
                 node.name = value.name();
@@ -106,9 +106,9 @@ final class FabricStatusBuilder {
                 node.addresses = value;
                 node.since = dated.since();
             }
-            case AuditFact.OfFabric value -> fabric = value;
-            case AuditFact.OfCommunity _ -> communities.add(dated);
-            case AuditFact.OfService(var ips, var ports, var pods) ->
+            case AuditFact.DeclaredFabricSettings value -> fabric = value;
+            case AuditFact.CommunityDeclaration _ -> communities.add(dated);
+            case AuditFact.DeclaredService(var ips, var ports, var pods) ->
                     services.merge(
                             ServiceRecordSplitter.serviceOf(id),
                             new Service(
@@ -141,7 +141,7 @@ final class FabricStatusBuilder {
         boolean complete =
                 communities.stream()
                         .allMatch(each ->
-                                each.fact() instanceof AuditFact.OfCommunity(var members)
+                                each.fact() instanceof AuditFact.CommunityDeclaration(var members)
                                         && members.stream().allMatch(id -> declared(id) != null));
         var removedNames = complete ? Map.<String, String>of() : allNames.get();
         return new FabricStatus(
@@ -249,26 +249,27 @@ final class FabricStatusBuilder {
     /** Returns what a node has reported about a tunnel, or null if it has reported no path. */
     private static @Nullable TunnelEndReport report(NodeFacts node, List<TimestampedFact> facts) {
         TunnelEnd path = null;
-        FabricStatus.Health health = null;
+        FabricStatus.NodeHealthPeriod health = null;
         boolean undated = false;
         for (var dated : facts) {
-            if (dated.fact() instanceof AuditFact.TunnelEnd end && node.id.equals(end.reporter())) {
+            if (dated.fact() instanceof AuditFact.ReportedTunnelState end
+                    && node.id.equals(end.reporter())) {
                 path =
                         new TunnelEnd(
                                 node.name, end.health(), end.detail(), dated.since(), null, null);
                 undated = end.undated();
             } else if (dated.fact() instanceof AuditFact.Health reported
                     && node.id.equals(reported.reporter())) {
-                health = ReportedHealth.of(dated, reported);
+                health = NodeHealthAggregator.of(dated, reported);
             }
         }
         return path == null
                 ? null
-                : new TunnelEndReport(node, ReportedHealth.applyTo(path, health), undated);
+                : new TunnelEndReport(node, NodeHealthAggregator.applyTo(path, health), undated);
     }
 
     private static @Nullable TunnelEnd failure(@Nullable TunnelEndReport report) {
-        return report != null && ReportedHealth.isFailure(report.end()) ? report.end() : null;
+        return report != null && NodeHealthAggregator.isFailure(report.end()) ? report.end() : null;
     }
 
     /**
@@ -298,7 +299,7 @@ final class FabricStatusBuilder {
     }
 
     private Stream<Community> community(TimestampedFact dated, Map<String, String> removedNames) {
-        return dated.fact() instanceof AuditFact.OfCommunity(var members)
+        return dated.fact() instanceof AuditFact.CommunityDeclaration(var members)
                 ? Stream.of(
                         new Community(
                                 dated.entity().id(),

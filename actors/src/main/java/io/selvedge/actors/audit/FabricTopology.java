@@ -12,14 +12,15 @@ import org.jspecify.annotations.Nullable;
  * The sites of the fabric and the tunnels between its nodes at one point in time. Both lists are
  * sorted by name.
  */
-public record FabricTopology(Instant at, List<Site> sites, List<Link> links) {
+public record FabricTopology(Instant at, List<Site> sites, List<PlannedTunnelLink> links) {
     /** A site and its nodes. A node without a site is listed as a site of its own. */
     public record Site(String name, List<Node> nodes) {}
 
-    public record Node(String name, List<String> roles, FabricStatus.@Nullable Health health) {}
+    public record Node(
+            String name, List<String> roles, FabricStatus.@Nullable NodeHealthPeriod health) {}
 
     /** A tunnel between two nodes that at least one of the nodes has planned. */
-    public record Link(
+    public record PlannedTunnelLink(
             String low,
             String high,
             TunnelHealth state,
@@ -41,7 +42,7 @@ public record FabricTopology(Instant at, List<Site> sites, List<Link> links) {
                         .toList(),
                 status.tunnels().stream()
                         .map(each ->
-                                new Link(
+                                new PlannedTunnelLink(
                                         each.low(),
                                         each.high(),
                                         each.state(),

@@ -48,7 +48,7 @@ public final class JdbcAuditTrail implements AuditTrail {
             return switch (new JdbcEntityNameLookup(connection)
                     .resolve(query.kind(), query.name())) {
                 case EntityNameResolver.Resolution.Unresolved(var why) ->
-                        why instanceof HistoryResult.Unknown && isPolicy(connection, query)
+                        why instanceof HistoryResult.EntityNotFound && isPolicy(connection, query)
                                 ? new HistoryResult.Entries(
                                         entries(
                                                 connection,
@@ -142,7 +142,7 @@ public final class JdbcAuditTrail implements AuditTrail {
         try (var connection = database.getConnection()) {
             var part = NodeEventMapper.DECLARATION_PART;
             for (var dated : Sql.query(connection, sql, JdbcAuditTrail::datedFact, part)) {
-                if (dated.fact() instanceof AuditFact.OfNode node) {
+                if (dated.fact() instanceof AuditFact.DeclaredNodeAttributes node) {
                     names.putLast(dated.entity().id(), node.name());
                 }
             }

@@ -5,7 +5,7 @@ package io.selvedge.actors.audit;
 import static io.selvedge.actors.audit.AuditEventMapper.summarize;
 import static io.selvedge.actors.audit.FabricEventMapper.texts;
 
-import io.selvedge.actors.audit.AuditEventMapper.Origin;
+import io.selvedge.actors.audit.AuditEventMapper.ReporterAndTimestamps;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.command.RemovalReason;
 import io.selvedge.actors.entity.EntityId;
@@ -60,7 +60,8 @@ final class NodeEventMapper {
                     summarize(problem)
                             .withChanges(
                                     new AuditFactChange(
-                                            PROBLEM_PART, new AuditFact.Rejection(problem)));
+                                            PROBLEM_PART,
+                                            new AuditFact.AllocationRejection(problem)));
             case NodeEvent.Recovered(var record) -> AuditEventMapper.recovered(record);
             case NodeEvent.Published(var record) -> AuditEventMapper.published(record);
             case NodeEvent.EpochOpened(var epoch, _, _) ->
@@ -69,11 +70,11 @@ final class NodeEventMapper {
                     summarize(
                                     "reports %d to %d of the node were lost"
                                             .formatted(first.number(), last))
-                            .reportedBy(new Origin(node.id(), at, hlc, receivedAt));
+                            .reportedBy(new ReporterAndTimestamps(node.id(), at, hlc, receivedAt));
             case NodeEvent.Reported it ->
                     read(
                             it.timestamped().report(),
-                            new Origin(
+                            new ReporterAndTimestamps(
                                     node.id(),
                                     it.timestamped().at(),
                                     it.timestamped().hlc(),
@@ -85,7 +86,7 @@ final class NodeEventMapper {
         };
     }
 
-    private static AuditEventMapper read(Report report, Origin origin) {
+    private static AuditEventMapper read(Report report, ReporterAndTimestamps origin) {
         var summary = summarize(describe(report));
         if (!(report instanceof Report.Health health)) {
             return summary.because(report.cause()).reportedBy(origin);
@@ -116,7 +117,7 @@ final class NodeEventMapper {
                     it.peer() == null
                             ? "node is " + it.change().level()
                             : withPeer(TunnelEventMapper.describe(it.change().level()), it.peer());
-            case Report.Inventory it ->
+            case Report.PlannedPeerRange it ->
                     it.peers().isEmpty()
                             ? "the node has no planned tunnels"
                             : it.peers().stream()
@@ -140,7 +141,7 @@ final class NodeEventMapper {
                             .formatted(
                                     it.component(),
                                     it.resolved() ? "recovered from a fault" : "has a fault");
-            case Report.Gap it ->
+            case Report.LostReportsPlaceholder it ->
                     switch (it.reason()) {
                         case NO_ROOM ->
                                 "dropped %d reports because the outbox was full"
@@ -174,9 +175,9 @@ final class NodeEventMapper {
                 : "Communities " + String.join(", ", names);
     }
 
-    private static AuditFact.OfNode fact(NodeSpec spec) {
+    private static AuditFact.DeclaredNodeAttributes fact(NodeSpec spec) {
         var node = spec.node();
-        return new AuditFact.OfNode(
+        return new AuditFact.DeclaredNodeAttributes(
                 node.name(),
                 texts(node.roles()),
                 node.site(),

@@ -29,7 +29,7 @@ final class ResourceEventMapper {
                         version,
                         "with %d members",
                         members.size(),
-                        new AuditFact.OfCommunity(members));
+                        new AuditFact.CommunityDeclaration(members));
             }
             case ResourceEvent.Declared(var version, ServiceSpec spec) ->
                     declared(version, "with %d pods", spec.pods().size(), fact(spec));
@@ -139,7 +139,9 @@ final class ResourceEventMapper {
                 .causedByIntent(version, "declared in a manifest")
                 .withChanges(
                         new AuditFactChange(
-                                DECLARATION_PART, fact, fact instanceof AuditFact.OfCommunity));
+                                DECLARATION_PART,
+                                fact,
+                                fact instanceof AuditFact.CommunityDeclaration));
     }
 
     private static AuditEventMapper removed(IntentVersion version) {
@@ -148,8 +150,8 @@ final class ResourceEventMapper {
                 .withChanges(new AuditFactChange(DECLARATION_PART, (@Nullable AuditFact) null));
     }
 
-    private static AuditFact.OfService fact(ServiceSpec spec) {
-        return new AuditFact.OfService(
+    private static AuditFact.DeclaredService fact(ServiceSpec spec) {
+        return new AuditFact.DeclaredService(
                 texts(spec.clusterIps()),
                 spec.ports().stream().map(port -> port.protocol() + " " + port.port()).toList(),
                 spec.pods().size());

@@ -4,7 +4,7 @@ package io.selvedge.actors.audit;
 
 import static io.selvedge.actors.audit.AuditEventMapper.summarize;
 
-import io.selvedge.actors.audit.AuditEventMapper.Origin;
+import io.selvedge.actors.audit.AuditEventMapper.ReporterAndTimestamps;
 import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.model.EnumNames;
@@ -20,7 +20,8 @@ final class TunnelEventMapper {
     static AuditEventMapper read(EntityId tunnel, TunnelEvent event) {
         var from = event.origin();
         var origin =
-                new Origin(from.reporter().toString(), from.at(), from.hlc(), from.receivedAt());
+                new ReporterAndTimestamps(
+                        from.reporter().toString(), from.at(), from.hlc(), from.receivedAt());
         return switch (event) {
             case TunnelEvent.StageChanged it ->
                     summarize(describe(it.stage(), it.pathKind()))
@@ -68,7 +69,9 @@ final class TunnelEventMapper {
         if (state == null) {
             return new AuditFactChange[0];
         }
-        var fact = new AuditFact.TunnelEnd(reporter, state, describe(event.pathKind()), false);
+        var fact =
+                new AuditFact.ReportedTunnelState(
+                        reporter, state, describe(event.pathKind()), false);
         return new AuditFactChange[] {
             new AuditFactChange(reporter, fact, event.cause().preexisting())
         };

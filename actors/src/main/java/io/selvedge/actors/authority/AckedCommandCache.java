@@ -8,7 +8,7 @@ import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
-import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.fabric.FabricInventorySnapshot;
 import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.model.PersistentSortedMap;
@@ -41,14 +41,14 @@ public final class AckedCommandCache {
     record LastRoutingInputs(
             IntentSnapshot intent,
             PersistentSortedMap<String, SortedSet<String>> backbone,
-            FabricMemberIndex directory,
-            IntentRoutingPass.ObjectNames pending) {
+            FabricInventorySnapshot directory,
+            IntentToCommandsPass.ObjectNames pending) {
         static final LastRoutingInputs NONE =
                 new LastRoutingInputs(
                         IntentSnapshot.EMPTY,
                         PersistentSortedMap.empty(),
-                        FabricMemberIndex.EMPTY,
-                        new IntentRoutingPass.ObjectNames());
+                        FabricInventorySnapshot.EMPTY,
+                        new IntentToCommandsPass.ObjectNames());
     }
 
     LastRoutingInputs routed() {
@@ -118,7 +118,7 @@ public final class AckedCommandCache {
      */
     public void onReply(CommandEnvelope envelope, List<Problem> problems) {
         if (!problems.isEmpty()) {
-            if (!(envelope.command() instanceof NodeCommand.Declare)
+            if (!(envelope.command() instanceof NodeCommand.SetDesiredState)
                     || !problems.stream()
                             .allMatch(each -> each.code().equals(NodeEntity.NOT_JOINED))) {
                 return;
@@ -151,8 +151,8 @@ public final class AckedCommandCache {
     /** Returns the desired state that a command contains, without its intent version. */
     private static Object desired(EntityCommand command) {
         return switch (command) {
-            case NodeCommand.Declare(_, var spec) -> spec;
-            case ResourceCommand.Declare(_, var record) -> record;
+            case NodeCommand.SetDesiredState(_, var spec) -> spec;
+            case ResourceCommand.SetDesiredState(_, var record) -> record;
             default -> command.getClass();
         };
     }

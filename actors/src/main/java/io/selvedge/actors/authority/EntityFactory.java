@@ -11,8 +11,8 @@ import io.selvedge.actors.fabric.FabricEntity;
 import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.actors.policy.PolicyCommand;
 import io.selvedge.actors.policy.PolicyEntity;
+import io.selvedge.actors.resource.ClusterSetRecordEntity;
 import io.selvedge.actors.resource.CommunityEntity;
-import io.selvedge.actors.resource.MembershipEntity;
 import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.actors.resource.ServiceEntity;
 import io.selvedge.actors.tunnel.TunnelEntity;
@@ -51,7 +51,8 @@ public record EntityFactory(String cluster, Signer signer) {
                             new CommunityEntity(cluster, id.id(), signer), ResourceCommand.class);
             case MEMBERSHIP ->
                     new EntityDefinition<>(
-                            new MembershipEntity(cluster, id.id(), signer), ResourceCommand.class);
+                            new ClusterSetRecordEntity(cluster, id.id(), signer),
+                            ResourceCommand.class);
             case POLICY ->
                     new EntityDefinition<>(
                             new PolicyEntity(cluster, id, signer), PolicyCommand.class);

@@ -12,9 +12,9 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.QueryResult;
-import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.fabric.FabricInventorySnapshot;
 import io.selvedge.actors.fabric.KeyOwnerIndex;
-import io.selvedge.actors.publication.RecordOwnership;
+import io.selvedge.actors.publication.RecordOwnerResolver;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
@@ -77,11 +77,11 @@ public final class InMemoryAuthority {
     }
 
     /** Returns the complete node directory, or empty if the fabric has not been created. */
-    public Optional<FabricMemberIndex> directory() {
+    public Optional<FabricInventorySnapshot> directory() {
         if (!hosted.containsKey(fabricEntityId())) {
             return Optional.empty();
         }
-        var directory = query(fabricEntityId(), FabricMemberIndex.PageQuery.FIRST);
+        var directory = query(fabricEntityId(), FabricInventorySnapshot.PageQuery.FIRST);
         while (!directory.isComplete()) {
             directory = directory.with(query(fabricEntityId(), directory.next()));
         }
@@ -93,8 +93,8 @@ public final class InMemoryAuthority {
      * Returns the mapping that determines which entity publishes each record, based on the Fabric
      * entity's current state.
      */
-    public RecordOwnership slotOwners() {
-        return new RecordOwnership(
+    public RecordOwnerResolver slotOwners() {
+        return new RecordOwnerResolver(
                 cluster,
                 key ->
                         Optional.ofNullable(

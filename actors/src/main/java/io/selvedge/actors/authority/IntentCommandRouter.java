@@ -11,10 +11,10 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.MessageChunks;
-import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.fabric.FabricInventorySnapshot;
 import io.selvedge.actors.fabric.FabricPrefixCandidates;
 import io.selvedge.actors.policy.PolicyCommand;
-import io.selvedge.actors.publication.RecordOwnership;
+import io.selvedge.actors.publication.RecordOwnerResolver;
 import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
@@ -133,7 +133,7 @@ public final class IntentCommandRouter {
      * @param randomBytes 32 random bytes
      */
     public RoutedCommands fabricCommands(
-            FabricMemberIndex known, SortedSet<Cidr> localRoutes, Bytes randomBytes) {
+            FabricInventorySnapshot known, SortedSet<Cidr> localRoutes, Bytes randomBytes) {
         var fabric = intent.fabric();
         if (MessageChunks.size(fabric.toString()) > MessageChunks.MAX_BYTES) {
             return new RoutedCommands(List.of(), List.of(tooLarge("Fabric", fabric.cluster())));
@@ -183,7 +183,7 @@ public final class IntentCommandRouter {
      * entities. The result is empty unless the node directory shows that the Fabric entity has
      * accepted this intent.
      */
-    public RoutedCommands route(FabricMemberIndex directory) {
+    public RoutedCommands route(FabricInventorySnapshot directory) {
         return route(directory, new AckedCommandCache());
     }
 
@@ -191,15 +191,15 @@ public final class IntentCommandRouter {
      * Returns the commands for the node, Community and service entities, except for commands that
      * they have already acknowledged.
      */
-    public RoutedCommands route(FabricMemberIndex directory, AckedCommandCache acked) {
+    public RoutedCommands route(FabricInventorySnapshot directory, AckedCommandCache acked) {
         return isCurrentIn(directory)
-                ? new IntentRoutingPass(snapshot, revoked, directory, cache, acked)
+                ? new IntentToCommandsPass(snapshot, revoked, directory, cache, acked)
                         .routes(intent.clusterSet().records())
                 : new RoutedCommands(List.of(), List.of());
     }
 
     /** Returns whether a page of the directory shows that this intent is the current one. */
-    public boolean isCurrentIn(FabricMemberIndex directory) {
+    public boolean isCurrentIn(FabricInventorySnapshot directory) {
         return digest.text().equals(directory.digest());
     }
 
@@ -219,7 +219,7 @@ public final class IntentCommandRouter {
      * @param owners maps each record to the entity that published it
      */
     public static List<CommandEnvelope> recoveryCommands(
-            RecordOwnership owners, Collection<SignedRecord> records) {
+            RecordOwnerResolver owners, Collection<SignedRecord> records) {
         var byEntity = new TreeMap<EntityId, List<SignedRecord>>();
         for (var record : records) {
             byEntity.computeIfAbsent(owners.of(record.slot()), _ -> new ArrayList<>()).add(record);
@@ -235,10 +235,11 @@ public final class IntentCommandRouter {
 
     private static EntityCommand recoveryCommands(EntityKind kind, List<SignedRecord> records) {
         return switch (kind) {
-            case FABRIC -> new FabricCommand.Recover(records);
-            case NODE -> new NodeCommand.Recover(records);
-            case COMMUNITY, SERVICE, MEMBERSHIP -> new ResourceCommand.Recover(kind, records);
-            case POLICY -> new PolicyCommand.Recover(records);
+            case FABRIC -> new FabricCommand.RecoverLostRecords(records);
+            case NODE -> new NodeCommand.RecoverLostRecords(records);
+            case COMMUNITY, SERVICE, MEMBERSHIP ->
+                    new ResourceCommand.RecoverLostRecords(kind, records);
+            case POLICY -> new PolicyCommand.DetectLostRecords(records);
             case TUNNEL ->
                     throw new IllegalArgumentException("a Tunnel entity does not publish records");
         };

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * changed parts are computed again. The cache never affects a command. Not thread-safe.
  */
 public final class IntentCommandRouterCache {
-    final FabricInventoryComparator inventory = new FabricInventoryComparator();
+    final FabricInventoryDiffer inventory = new FabricInventoryDiffer();
 
     /** Finds the Communities that list a member, which is written as {@code cluster.node}. */
     final InvertedIndex<String, CommunityIntent> communitiesByMember =

@@ -4,11 +4,11 @@ package io.selvedge.actors.authority;
 
 import io.selvedge.actors.authority.InMemoryAuthority.JournaledEvent;
 import io.selvedge.actors.entity.EntityId;
-import io.selvedge.actors.publication.RecordOwnership;
+import io.selvedge.actors.publication.RecordOwnerResolver;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.record.SignedRecords;
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.trust.View;
 import java.util.Collection;
@@ -61,8 +61,8 @@ public record RebuiltJournal(
             RecordPublicKey root,
             RecordPublicKey authority,
             Collection<SignedRecord> signedRecords) {
-        var newest = SignedRecords.newest(signedRecords);
-        var view = View.of(SignedRecords.decoded(newest), root);
+        var newest = SignedRecordFilters.newest(signedRecords);
+        var view = View.of(SignedRecordFilters.decoded(newest), root);
         var host =
                 new InMemoryAuthority(
                         cluster, new FailingSigner(authority), new SplittableRandom(0));
@@ -70,7 +70,8 @@ public record RebuiltJournal(
                 newest.stream()
                         .filter(record -> record.header().writer().equals(authority))
                         .toList();
-        IntentCommandRouter.recoveryCommands(new RecordOwnership(cluster), own).forEach(host::send);
+        IntentCommandRouter.recoveryCommands(new RecordOwnerResolver(cluster), own)
+                .forEach(host::send);
         host.settle();
         var directory =
                 host.directory()

@@ -25,7 +25,7 @@ public record BackupHeader(
         RecordPublicKey root,
         RecordPublicKey authority,
         Instant takenAt,
-        @Nullable EncryptedKey key,
+        @Nullable PassphraseEncryptedSecret key,
         SortedMap<String, String> clusterSet) {
 
     public BackupHeader {

@@ -128,7 +128,7 @@ public final class BackupReader implements BackupRowSource {
                 RecordPublicKey.ofHex(first.required("authority").asText()),
                 Instant.parse(first.required("takenAt").asText()),
                 key.isObject()
-                        ? new EncryptedKey(
+                        ? new PassphraseEncryptedSecret(
                                 key.required("cost").intValue(),
                                 Bytes.ofHex(key.required("salt").asText()),
                                 Bytes.ofHex(key.required("nonce").asText()),

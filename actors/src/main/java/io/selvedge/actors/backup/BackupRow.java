@@ -19,7 +19,7 @@ public sealed interface BackupRow {
     long number();
 
     /** A serialized object: the Akka serializer's id, the manifest and the payload. */
-    record Content(int serializer, String manifest, Bytes bytes) {}
+    record SerializedPayload(int serializer, String manifest, Bytes bytes) {}
 
     /**
      * A journaled event in a backup.
@@ -39,8 +39,8 @@ public sealed interface BackupRow {
             long writtenAt,
             String adapter,
             SortedSet<String> tags,
-            Content content,
-            @Nullable Content meta)
+            SerializedPayload content,
+            @Nullable SerializedPayload meta)
             implements BackupRow {
         public Event {
             tags = Collections.unmodifiableSortedSet(new TreeSet<>(tags));
@@ -49,6 +49,10 @@ public sealed interface BackupRow {
 
     /** A snapshot of an entity's state after the event with the same sequence number. */
     record Snapshot(
-            String entity, long number, long writtenAt, Content content, @Nullable Content meta)
+            String entity,
+            long number,
+            long writtenAt,
+            SerializedPayload content,
+            @Nullable SerializedPayload meta)
             implements BackupRow {}
 }

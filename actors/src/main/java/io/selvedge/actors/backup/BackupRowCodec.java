@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.actors.backup.BackupRow.Content;
 import io.selvedge.actors.backup.BackupRow.Event;
+import io.selvedge.actors.backup.BackupRow.SerializedPayload;
 import io.selvedge.actors.backup.BackupRow.Snapshot;
 import io.selvedge.model.Bytes;
 import java.io.IOException;
@@ -88,7 +88,7 @@ final class BackupRowCodec {
                 meta);
     }
 
-    private static void write(ObjectNode line, @Nullable Content content) {
+    private static void write(ObjectNode line, @Nullable SerializedPayload content) {
         if (content != null && line.has("serializer")) {
             write(line.putObject("meta"), content);
         } else if (content != null) {
@@ -104,12 +104,12 @@ final class BackupRowCodec {
         }
     }
 
-    private static Content content(JsonNode line) throws IOException {
+    private static SerializedPayload content(JsonNode line) throws IOException {
         byte[] bytes =
                 line.has("payload")
                         ? JSON.writeValueAsBytes(line.get("payload"))
                         : Base64.getDecoder().decode(line.required("bytes").asText());
-        return new Content(
+        return new SerializedPayload(
                 line.required("serializer").intValue(),
                 line.required("type").asText(),
                 Bytes.of(bytes));

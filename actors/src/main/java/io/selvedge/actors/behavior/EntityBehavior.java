@@ -226,7 +226,7 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
             toForward.addAll(decision.outgoing());
             toForward.addAll(entity.outstanding(after));
         } else {
-            if (command instanceof NodeCommand.Declare && replyTo != null) {
+            if (command instanceof NodeCommand.SetDesiredState && replyTo != null) {
                 // The caller sends the request, in order to learn whether it is rejected.
                 entity.outstanding(after).stream()
                         .filter(pending -> pending.command() instanceof FabricCommand.Allocate)

@@ -14,9 +14,9 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.entity.PolicyEntityIds;
 import io.selvedge.actors.entity.PublishedRecords;
-import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.fabric.FabricInventorySnapshot;
 import io.selvedge.actors.fabric.KeyOwnerIndex;
-import io.selvedge.actors.publication.RecordOwnership;
+import io.selvedge.actors.publication.RecordOwnerResolver;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
@@ -66,7 +66,7 @@ public final class IntentReconciler {
     private final AckedCommandCache acked = new AckedCommandCache();
     private final IntentCommandRouterCache cache = new IntentCommandRouterCache();
     private final PolicyReconciler policies;
-    private FabricMemberIndex known = FabricMemberIndex.EMPTY;
+    private FabricInventorySnapshot known = FabricInventorySnapshot.EMPTY;
 
     public IntentReconciler(EntityClient entities, String cluster, RandomGenerator random) {
         this.entities = entities;
@@ -154,7 +154,7 @@ public final class IntentReconciler {
         var problems = new TreeSet<Problem>();
         int passes = 0;
         int eventCount;
-        FabricMemberIndex before;
+        FabricInventorySnapshot before;
         do {
             problems.clear();
             before = directory(router);
@@ -174,7 +174,7 @@ public final class IntentReconciler {
                         entities.send(
                                 new CommandEnvelope(
                                         cluster,
-                                        new FabricCommand.Prune(
+                                        new FabricCommand.PruneRemovedServices(
                                                 before.intentVersion(), new TreeSet<>(part)))));
             }
         }
@@ -255,7 +255,7 @@ public final class IntentReconciler {
 
     private int pass(
             IntentCommandRouter router,
-            FabricMemberIndex directory,
+            FabricInventorySnapshot directory,
             SortedSet<Cidr> localRoutes,
             SortedSet<Problem> problems)
             throws NoReplyException, InterruptedException {
@@ -287,9 +287,9 @@ public final class IntentReconciler {
      * the changed names are known, and the rest is not read again. It does not matter which cloud
      * node has sent that intent to the Fabric entity.
      */
-    private FabricMemberIndex directory(IntentCommandRouter router)
+    private FabricInventorySnapshot directory(IntentCommandRouter router)
             throws NoReplyException, InterruptedException {
-        var current = page(FabricMemberIndex.PageQuery.VERSION);
+        var current = page(FabricInventorySnapshot.PageQuery.VERSION);
         if (current.directlyFollows(known) && router.isCurrentIn(current)) {
             acked.follow(known.intentVersion(), current.intentVersion());
             var commands = router.fabricCommands(known, new TreeSet<>(), Bytes.EMPTY).outgoing();
@@ -302,7 +302,7 @@ public final class IntentReconciler {
     }
 
     /** Applies a change to the cached directory, unless the entity's directory differs further. */
-    private void readChanges(FabricCommand.ApplyIntent change, FabricMemberIndex current)
+    private void readChanges(FabricCommand.ApplyIntent change, FabricInventorySnapshot current)
             throws NoReplyException, InterruptedException {
         if (change.resources().stream().anyMatch(each -> each.kind() == EntityKind.MEMBERSHIP)) {
             return; // The digest does not cover them, so another sender may have named others.
@@ -311,7 +311,7 @@ public final class IntentReconciler {
         var unread = new TreeSet<>(change.addedNodes().keySet());
         unread.addAll(change.removedNodes());
         while (!unread.isEmpty()) {
-            var page = page(FabricMemberIndex.PageQuery.startingAt(unread.first()));
+            var page = page(FabricInventorySnapshot.PageQuery.startingAt(unread.first()));
             if (!page.sameVersionAs(current) || !page.members().containsKey(unread.first())) {
                 return;
             }
@@ -327,23 +327,23 @@ public final class IntentReconciler {
      * Reads the directory of the fabric's nodes from the Fabric entity, page by page. If its
      * version has not changed, returns the cached copy instead.
      */
-    private FabricMemberIndex directory() throws NoReplyException, InterruptedException {
-        if (known.sameVersionAs(page(FabricMemberIndex.PageQuery.VERSION))) {
+    private FabricInventorySnapshot directory() throws NoReplyException, InterruptedException {
+        if (known.sameVersionAs(page(FabricInventorySnapshot.PageQuery.VERSION))) {
             return known;
         }
-        var read = page(FabricMemberIndex.PageQuery.FIRST);
+        var read = page(FabricInventorySnapshot.PageQuery.FIRST);
         while (!read.isComplete()) {
             var page = page(read.next());
             read =
                     page.sameVersionAs(read)
                             ? read.with(page)
-                            : page(FabricMemberIndex.PageQuery.FIRST);
+                            : page(FabricInventorySnapshot.PageQuery.FIRST);
         }
         known = read;
         return read;
     }
 
-    private FabricMemberIndex page(FabricMemberIndex.PageQuery query)
+    private FabricInventorySnapshot page(FabricInventorySnapshot.PageQuery query)
             throws NoReplyException, InterruptedException {
         return await(entities.ask(cluster, query));
     }
@@ -352,10 +352,11 @@ public final class IntentReconciler {
      * Returns the mapping from the given records to the entities that published them. For key
      * revocations, this queries the Fabric entity for the node that owned each revoked key.
      */
-    private RecordOwnership slotOwners(Collection<SignedRecord> records)
+    private RecordOwnerResolver slotOwners(Collection<SignedRecord> records)
             throws NoReplyException, InterruptedException {
         var revoked =
-                records.stream().flatMap(record -> RecordOwnership.revoked(record.slot()).stream());
+                records.stream()
+                        .flatMap(record -> RecordOwnerResolver.revoked(record.slot()).stream());
         var holders = new TreeMap<RecordPublicKey, String>();
         for (var keys :
                 MessageChunks.of(
@@ -366,7 +367,7 @@ public final class IntentReconciler {
                     await(entities.ask(cluster, new KeyOwnerIndex.OwnerQuery(new TreeSet<>(keys))))
                             .uids());
         }
-        return new RecordOwnership(
+        return new RecordOwnerResolver(
                 cluster.id(),
                 key ->
                         Optional.ofNullable(holders.get(key))

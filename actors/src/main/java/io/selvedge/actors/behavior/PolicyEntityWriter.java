@@ -107,7 +107,7 @@ record PolicyEntityWriter(EntityClient entities, long epoch) {
                     id, new PolicyCommand.Commit(epoch, revision, List.of(), changed, withdrawn));
         }
         for (var chunk : chunks) {
-            send(id, new PolicyCommand.Stage(revision, chunk));
+            send(id, new PolicyCommand.StageRecords(revision, chunk));
         }
         var staged = changed.stream().map(UnsignedRecord::digest).toList();
         return send(id, new PolicyCommand.Commit(epoch, revision, staged, List.of(), withdrawn));
@@ -131,10 +131,11 @@ record PolicyEntityWriter(EntityClient entities, long epoch) {
         if (complete) {
             known.keySet().forEach(title -> desired.putIfAbsent(title, Bytes.EMPTY));
         }
-        var entries = new ArrayList<PolicyCommand.Audit.Entry>();
+        var entries = new ArrayList<PolicyCommand.JournalPolicyChanges.AuditedPolicyState>();
         desired.forEach((title, digest) -> {
             if (!digest.equals(known.getOrDefault(title, Bytes.EMPTY))) {
-                entries.add(new PolicyCommand.Audit.Entry(title, digest));
+                entries.add(
+                        new PolicyCommand.JournalPolicyChanges.AuditedPolicyState(title, digest));
             }
         });
         for (var chunk :
@@ -142,7 +143,7 @@ record PolicyEntityWriter(EntityClient entities, long epoch) {
                         entries,
                         entry -> MessageChunks.size(entry.title(), entry.digest().hex()),
                         MessageChunks.MAX_BYTES)) {
-            send(PolicyEntityIds.HISTORY, new PolicyCommand.Audit(chunk));
+            send(PolicyEntityIds.HISTORY, new PolicyCommand.JournalPolicyChanges(chunk));
         }
     }
 

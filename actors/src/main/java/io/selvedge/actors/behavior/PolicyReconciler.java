@@ -5,11 +5,11 @@ package io.selvedge.actors.behavior;
 import io.selvedge.actors.behavior.IntentReconciler.DesiredState;
 import io.selvedge.actors.behavior.IntentReconciler.NoReplyException;
 import io.selvedge.actors.behavior.PolicyEntityWriter.DesiredRecords;
-import io.selvedge.actors.behavior.PolicyPodGroups.Group;
+import io.selvedge.actors.behavior.PolicyPodPartitioner.Group;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.PolicyEntityIds;
-import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.fabric.FabricInventorySnapshot;
 import io.selvedge.actors.policy.PolicyEntity;
 import io.selvedge.actors.policy.UnsignedRecord;
 import io.selvedge.model.Bytes;
@@ -27,7 +27,7 @@ import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.ratelimit.TokenBucketRate;
 import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.record.Sha256;
-import io.selvedge.wire.PolicyCodec;
+import io.selvedge.wire.PolicyRecordCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -71,15 +71,15 @@ public final class PolicyReconciler {
     private final TokenBucket podChanges = new TokenBucket(POD_RATE, Instant.EPOCH);
     private final Map<EntityId, WrittenPodGroup> writtenGroups = new HashMap<>();
     private PolicyRecordPacker.@Nullable PackedSnapshot writtenSnapshot;
-    private @Nullable PodPrerequisites writtenRules;
-    private @Nullable PodPrerequisites auditedRules;
+    private @Nullable PolicyPartsNeededByPods writtenRules;
+    private @Nullable PolicyPartsNeededByPods auditedRules;
     private @Nullable PackedPolicySnapshot lastPacked;
     private long epoch;
     private Instant verifiedAt = Instant.EPOCH;
 
-    private final PolicyPodGroups groups = new PolicyPodGroups();
+    private final PolicyPodPartitioner groups = new PolicyPodPartitioner();
 
-    /** The nodes whose pods must be signed again; see {@link PolicyPodGroups#takeReturned}. */
+    /** The nodes whose pods must be signed again; see {@link PolicyPodPartitioner#takeReturned}. */
     private final Set<Subject> resigned = new HashSet<>();
 
     /**
@@ -93,7 +93,7 @@ public final class PolicyReconciler {
             SortedSet<Problem> problems, boolean delivered, @Nullable Duration retryAfter) {}
 
     /** The parts of a snapshot that a node must know before it learns of a new pod. */
-    private record PodPrerequisites(
+    private record PolicyPartsNeededByPods(
             boolean enabled,
             boolean listsAllPods,
             Map<String, NetworkPolicy> policies,
@@ -114,7 +114,7 @@ public final class PolicyReconciler {
 
     Result reconcile(
             DesiredState desired,
-            FabricMemberIndex directory,
+            FabricInventorySnapshot directory,
             boolean outdated,
             Set<String> unconfirmed,
             Instant now)
@@ -134,7 +134,7 @@ public final class PolicyReconciler {
         }
         var writer = new PolicyEntityWriter(entities, epoch);
         var rules =
-                new PodPrerequisites(
+                new PolicyPartsNeededByPods(
                         intent.enabled(),
                         intent.listsAllPods(),
                         intent.policies(),
@@ -273,7 +273,7 @@ public final class PolicyReconciler {
         var again = new HashSet<String>();
         group.pods()
                 .forEach((node, pods) -> {
-                    if (outdated && keys.contains(PolicyPodGroups.key(node))) {
+                    if (outdated && keys.contains(PolicyPodPartitioner.key(node))) {
                         return;
                     }
                     // The first part is published last, because it states the number of parts.
@@ -306,7 +306,8 @@ public final class PolicyReconciler {
                                 new PolicySnapshotBucket.Content(
                                         Map.of(id, policy), Map.of(), Map.of());
                         digests.put(
-                                policy.title(), Sha256.of(Bytes.of(PolicyCodec.encode(content))));
+                                policy.title(),
+                                Sha256.of(Bytes.of(PolicyRecordCodec.encode(content))));
                     });
         }
         return digests;

@@ -24,7 +24,7 @@ import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.actors.sharding.AuthoritySharding;
 import io.selvedge.actors.sharding.EntityShardingConfig;
-import io.selvedge.actors.sharding.EntityShardingConfig.Retention;
+import io.selvedge.actors.sharding.EntityShardingConfig.PassivationPolicy;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -99,13 +99,13 @@ public final class ShardedEntities implements EntityClient {
      * publishes its records again in case they had not left that node. A single cloud node needs no
      * such protection, because it sends every entity a command when it restarts.
      */
-    static Retention retention(EntityKind kind, boolean singleNode) {
+    static PassivationPolicy retention(EntityKind kind, boolean singleNode) {
         if (kind == EntityKind.TUNNEL) {
-            return new Retention.UntilIdle(TUNNEL_IDLE_TIMEOUT);
+            return new PassivationPolicy.PassivateWhenIdle(TUNNEL_IDLE_TIMEOUT);
         }
         return kind == EntityKind.SERVICE && singleNode
-                ? new Retention.UntilIdle(SERVICE_IDLE_TIMEOUT)
-                : new Retention.Permanent();
+                ? new PassivationPolicy.PassivateWhenIdle(SERVICE_IDLE_TIMEOUT)
+                : new PassivationPolicy.NeverPassivate();
     }
 
     public AuthoritySharding sharding() {

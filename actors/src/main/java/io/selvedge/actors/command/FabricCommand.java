@@ -78,8 +78,9 @@ public sealed interface FabricCommand extends EntityCommand {
      * @param version the intent that no longer declares them; the command is ignored if it is
      *     outdated
      */
-    record Prune(IntentVersion version, SortedSet<EntityId> entities) implements FabricCommand {
-        public Prune {
+    record PruneRemovedServices(IntentVersion version, SortedSet<EntityId> entities)
+            implements FabricCommand {
+        public PruneRemovedServices {
             entities = Collections.unmodifiableSortedSet(new TreeSet<>(entities));
         }
     }
@@ -98,8 +99,8 @@ public sealed interface FabricCommand extends EntityCommand {
      * Delivers records that the Fabric entity published earlier and that nodes still store, so that
      * the entity can recover any that its journal has lost.
      */
-    record Recover(List<SignedRecord> records) implements FabricCommand {
-        public Recover {
+    record RecoverLostRecords(List<SignedRecord> records) implements FabricCommand {
+        public RecoverLostRecords {
             records = List.copyOf(records);
         }
     }

@@ -24,7 +24,7 @@ public sealed interface NodeCommand extends EntityCommand {
     }
 
     /** Sets the desired state of the node. */
-    record Declare(IntentVersion intentVersion, NodeSpec spec) implements NodeCommand {}
+    record SetDesiredState(IntentVersion intentVersion, NodeSpec spec) implements NodeCommand {}
 
     /** Removes the node from the fabric. */
     record Remove(IntentVersion intentVersion, RemovalReason reason) implements NodeCommand {}
@@ -33,20 +33,21 @@ public sealed interface NodeCommand extends EntityCommand {
      * The Fabric entity's acceptance of a node's request for addresses and keys, with the allocated
      * addresses.
      */
-    record Grant(NodeAllocationRequest claim, NodeAllocation allocation) implements NodeCommand {}
+    record ConfirmAllocation(NodeAllocationRequest claim, NodeAllocation allocation)
+            implements NodeCommand {}
 
     /**
      * The Fabric entity's rejection of a node's request for addresses and keys. The node's previous
      * allocation remains valid.
      */
-    record Refuse(NodeAllocationRequest claim, Problem problem) implements NodeCommand {}
+    record RejectAllocation(NodeAllocationRequest claim, Problem problem) implements NodeCommand {}
 
     /**
      * Delivers records that the Node entity published earlier and that nodes still store, so that
      * the entity can recover any that its journal has lost.
      */
-    record Recover(List<SignedRecord> records) implements NodeCommand {
-        public Recover {
+    record RecoverLostRecords(List<SignedRecord> records) implements NodeCommand {
+        public RecoverLostRecords {
             records = List.copyOf(records);
         }
     }

@@ -9,7 +9,7 @@ import io.selvedge.model.ReportCause;
 
 /** A change of a tunnel, as reported by one of its two nodes and journaled by its Tunnel entity. */
 public sealed interface TunnelEvent {
-    ReportOrigin origin();
+    TunnelReportMetadata origin();
 
     /**
      * The tunnel entered another stage of its lifecycle.
@@ -17,9 +17,9 @@ public sealed interface TunnelEvent {
      * @param pathKind the path that packets take after the change
      */
     record StageChanged(
-            TunnelStage stage, PathKind pathKind, ReportCause cause, ReportOrigin origin)
+            TunnelStage stage, PathKind pathKind, ReportCause cause, TunnelReportMetadata origin)
             implements TunnelEvent {}
 
     /** The health of the tunnel changed. */
-    record HealthChanged(HealthChange change, ReportOrigin origin) implements TunnelEvent {}
+    record HealthChanged(HealthChange change, TunnelReportMetadata origin) implements TunnelEvent {}
 }

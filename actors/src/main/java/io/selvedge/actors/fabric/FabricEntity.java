@@ -7,7 +7,7 @@ import io.selvedge.actors.allocation.RecoveredNodeAllocation;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.FabricCommand.Allocate;
 import io.selvedge.actors.command.FabricCommand.ApplyIntent;
-import io.selvedge.actors.command.FabricCommand.Recover;
+import io.selvedge.actors.command.FabricCommand.RecoverLostRecords;
 import io.selvedge.actors.command.FabricCommand.ReportLostRecords;
 import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityDecision;
@@ -77,8 +77,8 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
                                             ("cannot allocate addresses for uid %s: the fabric has"
                                                             + " not been created yet")
                                                     .formatted(allocate.uid())));
-            case FabricCommand.Prune prune -> prune(state, prune);
-            case Recover recovered -> recoverRecords(state, recovered);
+            case FabricCommand.PruneRemovedServices prune -> prune(state, prune);
+            case RecoverLostRecords recovered -> recoverRecords(state, recovered);
             case ReportLostRecords stale -> recoverEntity(state, stale);
         };
     }
@@ -116,10 +116,10 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
     @Override
     public QueryResult query(FabricState state, EntityQuery<?> query) {
         return switch (query) {
-            case FabricMemberIndex.PageQuery page ->
+            case FabricInventorySnapshot.PageQuery page ->
                     state instanceof Initialized initialized
                             ? page.of(initialized, MessageChunks.MAX_BYTES)
-                            : FabricMemberIndex.EMPTY;
+                            : FabricInventorySnapshot.EMPTY;
             case KeyOwnerIndex.OwnerQuery of ->
                     state instanceof Initialized initialized
                             ? of.in(initialized)
@@ -171,7 +171,8 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
      * the fabric is recreated from its published settings. If the journal was restored from a
      * backup, only the missing records are added.
      */
-    private EntityDecision<FabricEvent> recoverRecords(FabricState state, Recover command) {
+    private EntityDecision<FabricEvent> recoverRecords(
+            FabricState state, RecoverLostRecords command) {
         var builder = new EntityDecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
         for (var record : command.records()) {
             record.decode()
@@ -182,7 +183,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
                 && initialized.published().isStale()) {
             builder.emit(new EpochStarted(initialized.published().recoveredEpoch() + 1));
         }
-        return FabricPublisher.republishSettings(signer, builder).build();
+        return FabricRecordPublisher.republishSettings(signer, builder).build();
     }
 
     private static void recover(
@@ -213,7 +214,8 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
         }
     }
 
-    private EntityDecision<FabricEvent> prune(FabricState state, FabricCommand.Prune command) {
+    private EntityDecision<FabricEvent> prune(
+            FabricState state, FabricCommand.PruneRemovedServices command) {
         var builder = new EntityDecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
         if (state instanceof Initialized initialized
                 && command.version()
@@ -255,7 +257,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
         if (command.version().epoch() >= initialized.published().epoch()) {
             builder.emit(new EpochStarted(command.version().epoch() + 1));
         }
-        return FabricPublisher.republishSettings(signer, builder).build();
+        return FabricRecordPublisher.republishSettings(signer, builder).build();
     }
 
     /**

@@ -60,7 +60,7 @@ final class IntentApplier {
             }
             applyChanges(builder, initialized);
             if (command.complete()) {
-                FabricPublisher.settings(signer, builder);
+                FabricRecordPublisher.settings(signer, builder);
             }
         }
         return builder.build();

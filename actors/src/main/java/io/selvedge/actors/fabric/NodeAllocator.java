@@ -83,7 +83,9 @@ final class NodeAllocator {
     }
 
     private EntityDecision<FabricEvent> refuse(Problem problem) {
-        return answer(List.of(), new NodeCommand.Refuse(claim, problem.aboutNode(claim.name())));
+        return answer(
+                List.of(),
+                new NodeCommand.RejectAllocation(claim, problem.aboutNode(claim.name())));
     }
 
     private boolean matchesClaim(Member member) {
@@ -119,7 +121,9 @@ final class NodeAllocator {
         } else if (keys != null && !uid.equals(allocations.ikeKeys().get(keys.ikeKey()))) {
             events.add(new KeysRegistered(uid, keys));
         }
-        return answer(events, new NodeCommand.Grant(claim, new NodeAllocation(address, pods)));
+        return answer(
+                events,
+                new NodeCommand.ConfirmAllocation(claim, new NodeAllocation(address, pods)));
     }
 
     private @Nullable Problem findConflict() {
@@ -220,7 +224,7 @@ final class NodeAllocator {
     private EntityDecision<FabricEvent> answer(List<FabricEvent> decided, NodeCommand answer) {
         var node = new Subject(state.cluster(), uid).toString();
         var problems =
-                answer instanceof NodeCommand.Refuse(_, var why)
+                answer instanceof NodeCommand.RejectAllocation(_, var why)
                         ? List.of(why)
                         : List.<Problem>of();
         return new EntityDecision<>(decided, List.of(new CommandEnvelope(node, answer)), problems);

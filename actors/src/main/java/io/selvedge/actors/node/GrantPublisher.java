@@ -46,7 +46,8 @@ final class GrantPublisher {
             case Active declared -> grant(declared, publication, builder);
             case Removed _ -> {
                 if (published.payload(RecordType.NODE_GRANT, node) instanceof NodeGrant last) {
-                    var holder = new Revocation.KeyOwner(node, last.name(), last.fabricAddress());
+                    var holder =
+                            new Revocation.RevokedKeyOwner(node, last.name(), last.fabricAddress());
                     publication.revoke(Revocation.ofNode(last.recordKey(), holder));
                 }
             }

@@ -59,7 +59,7 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
     public EntityDecision<NodeEvent> decide(NodeState state, NodeCommand command) {
         var builder = new EntityDecisionBuilder<NodeEvent, NodeState>(state, this::evolve);
         switch (command) {
-            case NodeCommand.Declare(var version, var spec) -> {
+            case NodeCommand.SetDesiredState(var version, var spec) -> {
                 if (isCurrentVersion(state, version) && !isUnchanged(state, version, spec)) {
                     declare(builder, version, spec);
                 }
@@ -69,20 +69,20 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
                     builder.emit(new NodeEvent.Removed(version, reason));
                 }
             }
-            case NodeCommand.Grant(var claim, var allocation) -> {
+            case NodeCommand.ConfirmAllocation(var claim, var allocation) -> {
                 if (claim.equals(RequestsToFabricEntity.claim(state))
                         && RequestsToFabricEntity.isPending(state)) {
                     builder.emit(new NodeEvent.Granted(claim, allocation));
                 }
             }
-            case NodeCommand.Refuse(var claim, var problem) -> {
+            case NodeCommand.RejectAllocation(var claim, var problem) -> {
                 if (claim.equals(RequestsToFabricEntity.claim(state))
                         && RequestsToFabricEntity.isUnanswered(state)) {
                     builder.emit(new NodeEvent.Refused(claim, problem.toString()));
                 }
                 builder.warn(problem);
             }
-            case NodeCommand.Recover(var records) ->
+            case NodeCommand.RecoverLostRecords(var records) ->
                     RecordRecovery.missingRecords(
                                     signer.key(), state.retained().published(), records)
                             .forEach(record -> builder.emit(new NodeEvent.Recovered(record)));

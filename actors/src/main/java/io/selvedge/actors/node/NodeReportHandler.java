@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.node;
 
-import io.selvedge.actors.command.ReportOrigin;
 import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.command.TunnelEvent.HealthChanged;
 import io.selvedge.actors.command.TunnelEvent.StageChanged;
 import io.selvedge.actors.command.TunnelId;
+import io.selvedge.actors.command.TunnelReportMetadata;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityDecisionBuilder;
 import io.selvedge.actors.entity.MessageChunks;
@@ -107,7 +107,7 @@ final class NodeReportHandler {
                     .with(retained.peers().with(peer, report, id, maxPeers(state)));
         }
         var next = retained.with(inbox, retained.unacked());
-        return report instanceof Report.Inventory inventory
+        return report instanceof Report.PlannedPeerRange inventory
                 ? next.with(retained.peers().with(inventory, origin(node, reported)))
                 : next;
     }
@@ -129,9 +129,9 @@ final class NodeReportHandler {
                 : MAX_PEERS;
     }
 
-    private static ReportOrigin origin(Subject node, Reported reported) {
+    private static TunnelReportMetadata origin(Subject node, Reported reported) {
         var timestamped = reported.timestamped();
-        return new ReportOrigin(
+        return new TunnelReportMetadata(
                 node, reported.id(), timestamped.at(), timestamped.hlc(), reported.receivedAt());
     }
 

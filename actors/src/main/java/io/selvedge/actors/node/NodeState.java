@@ -68,7 +68,7 @@ public sealed interface NodeState {
             @Nullable NodeAllocationRequest refused,
             ReceivedReportTracker inbox,
             PSortedMap<ReportId, NodeEvent.Reported> unacked,
-            ReportedPeers peers) {
+            ReportedTunnelPeers peers) {
         static final RetainedData NONE =
                 new RetainedData(
                         PublishedRecordVersions.EMPTY,
@@ -77,7 +77,7 @@ public sealed interface NodeState {
                         null,
                         ReceivedReportTracker.EMPTY,
                         TreePMap.empty(),
-                        ReportedPeers.NONE);
+                        ReportedTunnelPeers.NONE);
 
         RetainedData with(PublishedRecordVersions next) {
             return new RetainedData(next, claim, allocation, refused, inbox, unacked, peers);
@@ -104,7 +104,7 @@ public sealed interface NodeState {
             return new RetainedData(published, claim, allocation, refused, taken, waiting, peers);
         }
 
-        RetainedData with(ReportedPeers next) {
+        RetainedData with(ReportedTunnelPeers next) {
             return new RetainedData(published, claim, allocation, refused, inbox, unacked, next);
         }
     }

@@ -131,9 +131,9 @@ public final class Journal implements AutoCloseable {
      * Starts a database transaction for a projection. If no connection is available, this method
      * throws and the projection retries.
      */
-    public JournalSession session() {
+    public ProjectionJdbcSession session() {
         try {
-            return new JournalSession(reads.getConnection());
+            return new ProjectionJdbcSession(reads.getConnection());
         } catch (SQLException unreachable) {
             throw new IllegalStateException(
                     "failed to connect to the journal database " + dataSource, unreachable);

@@ -3,8 +3,8 @@
 package io.selvedge.actors.persistence;
 
 import io.selvedge.actors.backup.BackupRow;
-import io.selvedge.actors.backup.BackupRow.Content;
 import io.selvedge.actors.backup.BackupRow.Event;
+import io.selvedge.actors.backup.BackupRow.SerializedPayload;
 import io.selvedge.actors.backup.BackupRow.Snapshot;
 import io.selvedge.actors.backup.BackupRowSource;
 import io.selvedge.model.Bytes;
@@ -129,14 +129,14 @@ final class JournalExporter implements BackupRowSource {
                         event.meta());
     }
 
-    private static Content content(ResultSet row, String prefix) throws SQLException {
-        return new Content(
+    private static SerializedPayload content(ResultSet row, String prefix) throws SQLException {
+        return new SerializedPayload(
                 row.getInt(prefix + "_ser_id"),
                 row.getString(prefix + "_ser_manifest"),
                 Bytes.of(row.getBytes(prefix + "_payload")));
     }
 
-    private static @Nullable Content meta(ResultSet row) throws SQLException {
+    private static @Nullable SerializedPayload meta(ResultSet row) throws SQLException {
         return row.getBytes("meta_payload") == null ? null : content(row, "meta");
     }
 }

@@ -3,8 +3,8 @@
 package io.selvedge.actors.persistence;
 
 import io.selvedge.actors.backup.BackupRow;
-import io.selvedge.actors.backup.BackupRow.Content;
 import io.selvedge.actors.backup.BackupRow.Event;
+import io.selvedge.actors.backup.BackupRow.SerializedPayload;
 import io.selvedge.actors.backup.BackupRow.Snapshot;
 import io.selvedge.actors.backup.BackupRowSource;
 import java.io.IOException;
@@ -87,7 +87,8 @@ final class JournalImporter implements AutoCloseable {
         }
     }
 
-    private static void set(PreparedStatement statement, int from, @Nullable Content content)
+    private static void set(
+            PreparedStatement statement, int from, @Nullable SerializedPayload content)
             throws SQLException {
         if (content == null) {
             statement.setNull(from, Types.INTEGER);

@@ -16,8 +16,8 @@ public sealed interface PolicyCommand extends EntityCommand {
     }
 
     /** Stores records of a change that exceeds the size of a message, without publishing them. */
-    record Stage(long revision, List<UnsignedRecord> records) implements PolicyCommand {
-        public Stage {
+    record StageRecords(long revision, List<UnsignedRecord> records) implements PolicyCommand {
+        public StageRecords {
             records = List.copyOf(records);
         }
     }
@@ -47,8 +47,8 @@ public sealed interface PolicyCommand extends EntityCommand {
     }
 
     /** Journals the changes of policies for the audit log, unless they are already journaled. */
-    record Audit(List<Entry> entries) implements PolicyCommand {
-        public Audit {
+    record JournalPolicyChanges(List<AuditedPolicyState> entries) implements PolicyCommand {
+        public JournalPolicyChanges {
             entries = List.copyOf(entries);
         }
 
@@ -58,12 +58,12 @@ public sealed interface PolicyCommand extends EntityCommand {
          * @param title the kind and name of the policy
          * @param digest empty if the policy was deleted or enforcement is disabled
          */
-        public record Entry(String title, Bytes digest) {}
+        public record AuditedPolicyState(String title, Bytes digest) {}
     }
 
     /** Delivers records that nodes store, so that the entity can detect that it has lost events. */
-    record Recover(List<SignedRecord> records) implements PolicyCommand {
-        public Recover {
+    record DetectLostRecords(List<SignedRecord> records) implements PolicyCommand {
+        public DetectLostRecords {
             records = List.copyOf(records);
         }
     }

@@ -70,7 +70,7 @@ public final class PolicyEntity
                 new EntityDecisionBuilder<PolicyEntityEvent, PolicyEntityState>(
                         state, this::evolve);
         switch (command) {
-            case PolicyCommand.Stage(var revision, var records) -> {
+            case PolicyCommand.StageRecords(var revision, var records) -> {
                 var missing =
                         records.stream()
                                 .filter(record ->
@@ -81,9 +81,9 @@ public final class PolicyEntity
                 }
             }
             case PolicyCommand.Commit commit -> commit(builder, commit);
-            case PolicyCommand.Audit(var entries) ->
+            case PolicyCommand.JournalPolicyChanges(var entries) ->
                     entries.forEach(entry -> audit(builder, entry.title(), entry.digest()));
-            case PolicyCommand.Recover(var records) ->
+            case PolicyCommand.DetectLostRecords(var records) ->
                     RecordRecovery.missingRecords(signer.key(), state.published(), records).stream()
                             .filter(record -> isLost(state.published(), record))
                             .forEach(record -> builder.emit(new Recovered(record)));

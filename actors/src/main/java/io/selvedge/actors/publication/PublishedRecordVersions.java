@@ -12,7 +12,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.Rosters;
+import io.selvedge.replication.trust.LiveRecordRosters;
 import java.util.Collection;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -126,7 +126,9 @@ public record PublishedRecordVersions(
         return !(payload(RecordType.ROSTER, roster) instanceof Roster current)
                 || record.header().publication() > current.publication()
                 || current.live()
-                        .contains(Rosters.hash(record.header().type(), record.header().subject()));
+                        .contains(
+                                LiveRecordRosters.hash(
+                                        record.header().type(), record.header().subject()));
     }
 
     /** Returns whether this entity has published a revocation of the given key. */

@@ -14,7 +14,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.replication.trust.Rosters;
+import io.selvedge.replication.trust.LiveRecordRosters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -69,7 +69,7 @@ public final class RecordBatchBuilder {
     public void publish(Subject subject, Payload payload) {
         publishUnlisted(subject, payload);
         if (published.record(payload.type(), subject) != null) {
-            live.add(Rosters.hash(payload.type(), subject));
+            live.add(LiveRecordRosters.hash(payload.type(), subject));
         }
     }
 

@@ -16,7 +16,8 @@ import java.util.List;
 /** A command for the entity of a Community, service or cluster membership. */
 public sealed interface ResourceCommand extends EntityCommand {
     /** Declares the desired state of the Community or Service. */
-    record Declare(IntentVersion intentVersion, Payload payload) implements ResourceCommand {
+    record SetDesiredState(IntentVersion intentVersion, Payload payload)
+            implements ResourceCommand {
         @Override
         public EntityKind kind() {
             return switch (payload) {
@@ -38,8 +39,9 @@ public sealed interface ResourceCommand extends EntityCommand {
      * Delivers records that the entity published earlier and that nodes still store, so that the
      * entity can recover any that its journal has lost.
      */
-    record Recover(EntityKind kind, List<SignedRecord> records) implements ResourceCommand {
-        public Recover {
+    record RecoverLostRecords(EntityKind kind, List<SignedRecord> records)
+            implements ResourceCommand {
+        public RecoverLostRecords {
             records = List.copyOf(records);
         }
     }

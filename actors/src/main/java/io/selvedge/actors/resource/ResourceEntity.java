@@ -27,7 +27,7 @@ import java.util.Optional;
  */
 public abstract sealed class ResourceEntity
         implements Entity<ResourceCommand, ResourceEvent, ResourceState>
-        permits CommunityEntity, ServiceEntity, MembershipEntity {
+        permits CommunityEntity, ServiceEntity, ClusterSetRecordEntity {
     private final EntityKind kind;
     final String cluster;
     final String name;
@@ -70,7 +70,7 @@ public abstract sealed class ResourceEntity
         }
         var builder = new EntityDecisionBuilder<ResourceEvent, ResourceState>(state, this::evolve);
         switch (command) {
-            case ResourceCommand.Declare(var version, var desired) -> {
+            case ResourceCommand.SetDesiredState(var version, var desired) -> {
                 boolean stale =
                         state instanceof Active(_, var current, _) && isStale(desired, current);
                 if (!stale && isCurrent(state, version) && !isUnchanged(state, version, desired)) {
@@ -82,7 +82,7 @@ public abstract sealed class ResourceEntity
                     builder.emit(new ResourceEvent.Removed(version));
                 }
             }
-            case ResourceCommand.Recover(_, var records) ->
+            case ResourceCommand.RecoverLostRecords(_, var records) ->
                     RecordRecovery.missingRecords(
                                     signer.key(),
                                     state.published(),

@@ -10,7 +10,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.authority.InMemoryAuthority.JournaledEvent;
 import io.selvedge.actors.backup.BackupRow;
-import io.selvedge.actors.backup.BackupRow.Content;
+import io.selvedge.actors.backup.BackupRow.SerializedPayload;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.model.Bytes;
@@ -78,9 +78,9 @@ public final class EventRowCodec {
         return new JournaledEvent(PersistenceIds.of(row.entity()), event);
     }
 
-    private Content content(Object event) {
+    private SerializedPayload content(Object event) {
         var serializer = serialization.findSerializerFor(event);
-        return new Content(
+        return new SerializedPayload(
                 serializer.identifier(),
                 Serializers.manifestFor(serializer, event),
                 Bytes.of(serializer.toBinary(event)));

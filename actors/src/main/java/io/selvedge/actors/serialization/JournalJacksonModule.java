@@ -27,7 +27,7 @@ import io.selvedge.actors.entity.PublishedRecords;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.fabric.FabricEvent;
-import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.fabric.FabricInventorySnapshot;
 import io.selvedge.actors.fabric.KeyOwnerIndex;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.policy.PolicyCommand;
@@ -79,8 +79,8 @@ public final class JournalJacksonModule extends SimpleModule {
                     PolicyEntityEvent.class,
                     PublishedRecords.class,
                     PublishedRecords.PageQuery.class,
-                    FabricMemberIndex.class,
-                    FabricMemberIndex.PageQuery.class,
+                    FabricInventorySnapshot.class,
+                    FabricInventorySnapshot.PageQuery.class,
                     KeyOwnerIndex.class,
                     KeyOwnerIndex.OwnerQuery.class,
                     PolicyDigests.class,
@@ -156,7 +156,8 @@ public final class JournalJacksonModule extends SimpleModule {
     }
 
     /**
-     * Registers a class, or all classes of a sealed type, under names such as {@code Report.Gap}.
+     * Registers a class, or all classes of a sealed type, under names such as {@code
+     * Report.LostReportsPlaceholder}.
      */
     private static void registerTypeNames(SetupContext context, Class<?> type) {
         if (type.isSealed()) {
@@ -173,7 +174,7 @@ public final class JournalJacksonModule extends SimpleModule {
 
     private <T> void text(Class<T> type, Function<String, T> parse) {
         addSerializer(type, ToStringSerializer.instance);
-        addKeySerializer(type, new TextKey());
+        addKeySerializer(type, new MapKeySerializer());
         addDeserializer(type, new TextDeserializer<>(type, parse));
         addKeyDeserializer(
                 type,
@@ -191,8 +192,8 @@ public final class JournalJacksonModule extends SimpleModule {
                 Long.parseLong(text.substring(0, dot)), Long.parseLong(text.substring(dot + 1)));
     }
 
-    private static final class TextKey extends StdSerializer<Object> {
-        TextKey() {
+    private static final class MapKeySerializer extends StdSerializer<Object> {
+        MapKeySerializer() {
             super(Object.class);
         }
 

@@ -114,7 +114,8 @@ public final class AuthoritySharding implements AkkaClusterComponent {
             ClusterSharding sharding,
             ClusterShardingSettings settings,
             EntityShardingConfig<M> kind) {
-        boolean remembered = kind.retention() instanceof EntityShardingConfig.Retention.Permanent;
+        boolean remembered =
+                kind.retention() instanceof EntityShardingConfig.PassivationPolicy.NeverPassivate;
         sharding.init(
                 Entity.of(
                                 kind.key(),

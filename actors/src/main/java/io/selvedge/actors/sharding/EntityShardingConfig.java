@@ -16,22 +16,22 @@ import java.time.Duration;
  */
 public record EntityShardingConfig<M>(
         EntityTypeKey<M> key,
-        Retention retention,
+        PassivationPolicy retention,
         Function<EntityContext<M>, Behavior<M>> behavior) {
     /** The policy for how long a sharded entity remains in memory. */
-    public sealed interface Retention {
+    public sealed interface PassivationPolicy {
         /**
          * The entity remains in memory permanently. Akka remembers it and starts it again even if
          * it receives no message.
          */
-        record Permanent() implements Retention {}
+        record NeverPassivate() implements PassivationPolicy {}
 
         /**
          * The entity is passivated after it has received no message for the given time. The next
          * message starts it again.
          */
-        record UntilIdle(Duration idle) implements Retention {
-            public UntilIdle {
+        record PassivateWhenIdle(Duration idle) implements PassivationPolicy {
+            public PassivateWhenIdle {
                 if (!idle.isPositive()) {
                     throw new IllegalArgumentException(
                             "the idle timeout of an entity must be positive");

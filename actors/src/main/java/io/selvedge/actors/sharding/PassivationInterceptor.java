@@ -11,7 +11,7 @@ import akka.actor.typed.internal.PoisonPill;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.sharding.typed.javadsl.ClusterSharding.Passivate;
 import akka.cluster.sharding.typed.javadsl.ClusterSharding.ShardCommand;
-import io.selvedge.actors.sharding.EntityShardingConfig.Retention;
+import io.selvedge.actors.sharding.EntityShardingConfig.PassivationPolicy;
 import java.time.Duration;
 
 /**
@@ -26,12 +26,12 @@ final class PassivationInterceptor<M> extends BehaviorInterceptor<Object, M> {
         OVERDUE
     }
 
-    private final Retention retention;
+    private final PassivationPolicy retention;
     private final Duration stopTimeout;
     private final ActorRef<ShardCommand> shard;
 
     private PassivationInterceptor(
-            Retention retention, Duration stopTimeout, ActorRef<ShardCommand> shard) {
+            PassivationPolicy retention, Duration stopTimeout, ActorRef<ShardCommand> shard) {
         super(Object.class);
         this.retention = retention;
         this.stopTimeout = stopTimeout;
@@ -41,7 +41,7 @@ final class PassivationInterceptor<M> extends BehaviorInterceptor<Object, M> {
     /** Wraps the behavior of a sharded entity with idle passivation and a stop timeout. */
     static <M> Behavior<M> of(
             Behavior<M> entity,
-            Retention retention,
+            PassivationPolicy retention,
             Duration stopTimeout,
             ActorRef<ShardCommand> shard) {
         // The cast is safe because this interceptor consumes the only messages that are not of type
@@ -53,7 +53,7 @@ final class PassivationInterceptor<M> extends BehaviorInterceptor<Object, M> {
 
     @Override
     public Behavior<M> aroundStart(TypedActorContext<Object> context, PreStartTarget<M> target) {
-        if (retention instanceof Retention.UntilIdle(var idle)) {
+        if (retention instanceof PassivationPolicy.PassivateWhenIdle(var idle)) {
             context.asJava().setReceiveTimeout(idle, TimeoutSignal.IDLE);
         }
         return target.start(context);

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.tunnel;
 
-import io.selvedge.actors.command.ReportOrigin;
 import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.command.TunnelEvent.HealthChanged;
 import io.selvedge.actors.command.TunnelEvent.StageChanged;
+import io.selvedge.actors.command.TunnelReportMetadata;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.Subject;
@@ -26,7 +26,7 @@ public record TunnelState(PSortedMap<Subject, ReportedStage> ends) {
             Set.of(TunnelStage.PLANNED, TunnelStage.REFUSED, TunnelStage.REMOVED);
 
     /** The stage that one node has last reported, and the origin of its last report. */
-    public record ReportedStage(TunnelStage stage, ReportOrigin origin) {}
+    public record ReportedStage(TunnelStage stage, TunnelReportMetadata origin) {}
 
     /**
      * Returns whether a report must be journaled. A node's reports arrive in order, so a report
@@ -72,13 +72,13 @@ public record TunnelState(PSortedMap<Subject, ReportedStage> ends) {
      * report, by using the report's arrival time instead. A node's timestamps can go backwards if
      * it loses its disk, which stores the state of its logical clock.
      */
-    private ReportOrigin withCorrectedTime(ReportOrigin origin) {
+    private TunnelReportMetadata withCorrectedTime(TunnelReportMetadata origin) {
         var last = ends.get(origin.reporter());
         if (last == null || last.origin().hlc().compareTo(origin.hlc()) <= 0) {
             return origin;
         }
         var received = new HybridTimestamp(Math.max(0, origin.receivedAt().toEpochMilli()), 0);
-        return new ReportOrigin(
+        return new TunnelReportMetadata(
                 origin.reporter(), origin.report(), origin.at(), received, origin.receivedAt());
     }
 

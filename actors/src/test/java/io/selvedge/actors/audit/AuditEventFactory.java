@@ -3,16 +3,16 @@
 package io.selvedge.actors.audit;
 
 import io.selvedge.actors.command.NodeSpec;
-import io.selvedge.actors.command.ReportOrigin;
 import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.command.TunnelId;
+import io.selvedge.actors.command.TunnelReportMetadata;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.resource.ResourceEvent;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Intent.NodeIntent;
@@ -77,7 +77,7 @@ public final class AuditEventFactory {
                         new TreeSet<>(),
                         List.of(),
                         new TreeSet<>(),
-                        CloudToEdgePolicy.PODS_ONLY,
+                        CloudToEdgeAccess.PODS_ONLY,
                         0);
         var spec = new NodeSpec(intent, 7, null, new TreeSet<>(List.of("line")), new TreeSet<>());
         return toAuditEvent(id(node), new NodeEvent.Declared(INTENT_VERSION, spec), minute);
@@ -138,8 +138,8 @@ public final class AuditEventFactory {
         return toAuditEvent(tunnelId(reporter, peer), event, minute + 60);
     }
 
-    private ReportOrigin origin(int reporter, double minute) {
-        return new ReportOrigin(
+    private TunnelReportMetadata origin(int reporter, double minute) {
+        return new TunnelReportMetadata(
                 node(reporter),
                 new ReportId(1, ++reports),
                 minute(minute + 1),

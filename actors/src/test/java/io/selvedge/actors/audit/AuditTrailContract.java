@@ -207,9 +207,9 @@ abstract class AuditTrailContract {
                 .containsExactly("edge3", "plant-a", "plant-b");
         assertThat(topology.links())
                 .extracting(
-                        FabricTopology.Link::low,
-                        FabricTopology.Link::high,
-                        FabricTopology.Link::state)
+                        FabricTopology.PlannedTunnelLink::low,
+                        FabricTopology.PlannedTunnelLink::high,
+                        FabricTopology.PlannedTunnelLink::state)
                 .containsExactly(tuple("edge1", "edge2", TunnelHealth.LOST));
     }
 
@@ -217,17 +217,17 @@ abstract class AuditTrailContract {
     void suggestsSimilarNamesForUnknownName() throws Exception {
         record(factory.sampleHour());
         assertThat(trail().history(Query.of(null, "egde1")))
-                .isEqualTo(new HistoryResult.Unknown("egde1", List.of("edge1")));
+                .isEqualTo(new HistoryResult.EntityNotFound("egde1", List.of("edge1")));
         assertThat(trail().history(Query.of(null, "edge1|egde2")))
                 .as("the error names the unknown end of the tunnel")
-                .isEqualTo(new HistoryResult.Unknown("egde2", List.of("edge2")));
+                .isEqualTo(new HistoryResult.EntityNotFound("egde2", List.of("edge2")));
         assertThat(trail().history(Query.of(null, "edge1|edge3")))
                 .as("two nodes that never had a tunnel")
-                .isEqualTo(new HistoryResult.Unknown("edge1|edge3", List.of()));
+                .isEqualTo(new HistoryResult.EntityNotFound("edge1|edge3", List.of()));
         assertThat(trail().history(Query.of(EntityKind.SERVICE, "line")))
-                .isInstanceOf(HistoryResult.Unknown.class);
+                .isInstanceOf(HistoryResult.EntityNotFound.class);
         assertThat(trail().history(Query.of(null, "something else")))
-                .isEqualTo(new HistoryResult.Unknown("something else", List.of()));
+                .isEqualTo(new HistoryResult.EntityNotFound("something else", List.of()));
     }
 
     @Test
@@ -236,7 +236,7 @@ abstract class AuditTrailContract {
         record(List.of(factory.community("edge1", 3)));
         assertThat(trail().history(Query.of(null, "edge1")))
                 .isEqualTo(
-                        new HistoryResult.Ambiguous(
+                        new HistoryResult.AmbiguousEntityName(
                                 "edge1", List.of(EntityKind.NODE, EntityKind.COMMUNITY)));
         assertThat(entries(Query.of(EntityKind.NODE, "edge1"))).hasSize(1);
     }
@@ -279,7 +279,7 @@ abstract class AuditTrailContract {
                 .returns(minute(20), FabricStatus.Tunnel::since);
         assertThat(trail().statusAt(minute(15)).nodes().getLast().health())
                 .isEqualTo(
-                        new FabricStatus.Health(
+                        new FabricStatus.NodeHealthPeriod(
                                 "down", "FORWARD \uFFFD[2J\uFFFD", minute(11), null));
         assertThat(entries(Query.of(null, "cloud1|edge2")))
                 .extracting(HistoryEntry::event)
@@ -337,7 +337,7 @@ abstract class AuditTrailContract {
     void keepsNamesOfRemovedAndReenrolledNodes() throws Exception {
         record(factory.sampleHour());
         record(List.of(factory.declared(4, "edge2", "", 40)));
-        var history = new NodeNameHistoryQuery(trail());
+        var history = new HistoryQueryByNodeName(trail());
 
         assertThat(trail().statusAt(minute(35)).communities().getFirst().members())
                 .containsExactly("edge1", "edge2");

@@ -41,7 +41,7 @@ class FabricStatusBuilderTest {
                 new TimestampedFact(
                         new EntityId(EntityKind.NODE, "a"),
                         later,
-                        new AuditFact.OfNode(
+                        new AuditFact.DeclaredNodeAttributes(
                                 "a", List.of("edge"), "", "", "", List.of("line"), List.of()),
                         null));
 
@@ -50,13 +50,14 @@ class FabricStatusBuilderTest {
 
     private void node(String name, String role, String... communities) {
         var fact =
-                new AuditFact.OfNode(
+                new AuditFact.DeclaredNodeAttributes(
                         name, List.of(role), "", "", "", List.of(communities), List.of("a"));
         add(EntityKind.NODE, name, fact);
     }
 
     private void tunnel(String low, String high) {
-        var fact = new AuditFact.TunnelEnd(low, TunnelHealth.ESTABLISHED, "direct", false);
+        var fact =
+                new AuditFact.ReportedTunnelState(low, TunnelHealth.ESTABLISHED, "direct", false);
         add(EntityKind.TUNNEL, low + "|" + high, fact);
     }
 

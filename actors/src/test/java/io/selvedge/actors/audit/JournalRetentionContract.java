@@ -210,7 +210,7 @@ abstract class JournalRetentionContract {
     private static HistoryResult.Entries history(
             FlappingFabric of, String name, @Nullable Instant since) {
         var query = new Query(null, name, since, null, 0, AuditTrail.MAX_LIMIT, true);
-        return (HistoryResult.Entries) new NodeNameHistoryQuery(of.trail()).query(query).result();
+        return (HistoryResult.Entries) new HistoryQueryByNodeName(of.trail()).query(query).result();
     }
 
     /** Returns connections that run an action before each call of one of their methods. */

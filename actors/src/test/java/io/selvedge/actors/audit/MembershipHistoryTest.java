@@ -9,7 +9,7 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.persistence.PersistenceIds;
-import io.selvedge.actors.publication.RecordOwnership;
+import io.selvedge.actors.publication.RecordOwnerResolver;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.ClusterSetAdmission;
@@ -115,7 +115,8 @@ class MembershipHistoryTest {
     private static AuditEvent audit(Payload payload) {
         var entity =
                 new EntityId(
-                        EntityKind.MEMBERSHIP, RecordOwnership.membershipId("beijing", payload));
+                        EntityKind.MEMBERSHIP,
+                        RecordOwnerResolver.membershipId("beijing", payload));
         return AuditEventMapper.read(
                 entity,
                 1,

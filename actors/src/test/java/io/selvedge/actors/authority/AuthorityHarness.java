@@ -10,9 +10,9 @@ import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.fabric.FabricEvent;
-import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.fabric.FabricInventorySnapshot;
 import io.selvedge.actors.node.NodeEvent;
-import io.selvedge.actors.publication.RecordOwnership;
+import io.selvedge.actors.publication.RecordOwnerResolver;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.model.Bytes;
 import io.selvedge.replication.record.DecodedRecord;
@@ -93,7 +93,8 @@ final class AuthorityHarness {
      * Feeds the records stored on the nodes back to the entities that own them, first with faults
      * and then without. Call this method before applying a desired state.
      */
-    void recoverRecords(RecordOwnership owners, Collection<SignedRecord> stored, Faults faults) {
+    void recoverRecords(
+            RecordOwnerResolver owners, Collection<SignedRecord> stored, Faults faults) {
         for (var now : List.of(faults, Faults.NONE, Faults.NONE)) {
             authority.injectFaults(now);
             IntentCommandRouter.recoveryCommands(owners, stored).forEach(authority::send);
@@ -124,7 +125,7 @@ final class AuthorityHarness {
     private void pass(IntentCommandRouter router, DesiredState desired) {
         var randomBytes = new byte[32];
         random.nextBytes(randomBytes);
-        var known = authority.directory().orElse(FabricMemberIndex.EMPTY);
+        var known = authority.directory().orElse(FabricInventorySnapshot.EMPTY);
         router.fabricCommands(known, desired.localRoutes(), Bytes.of(randomBytes))
                 .outgoing()
                 .forEach(this::send);

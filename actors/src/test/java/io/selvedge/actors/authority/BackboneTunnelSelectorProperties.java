@@ -4,7 +4,7 @@ package io.selvedge.actors.authority;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
@@ -124,7 +124,7 @@ class BackboneTunnelSelectorProperties {
                         ? List.of(IpAddress.parse("10.99.1.1"))
                         : List.of(),
                 new TreeSet<>(),
-                CloudToEdgePolicy.PODS_ONLY,
+                CloudToEdgeAccess.PODS_ONLY,
                 0);
     }
 
@@ -163,7 +163,7 @@ class BackboneTunnelSelectorProperties {
                             new TreeSet<>(),
                             hasPublicAddress ? List.of(IpAddress.parse("10.99.1." + i)) : List.of(),
                             new TreeSet<>(),
-                            CloudToEdgePolicy.PODS_ONLY,
+                            CloudToEdgeAccess.PODS_ONLY,
                             0));
         }
         return nodes;

@@ -13,7 +13,7 @@ import io.selvedge.actors.authority.InMemoryAuthority.Faults;
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.fabric.FabricEvent;
-import io.selvedge.actors.publication.RecordOwnership;
+import io.selvedge.actors.publication.RecordOwnerResolver;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordHeader;
@@ -153,7 +153,7 @@ class EntitiesProperties {
         var before = ViewSummary.of(AuthorityHarness.decode(stored), AUTHORITY);
 
         harness.restore(Map.of());
-        harness.recoverRecords(new RecordOwnership("beijing"), newest(stored), faults(random));
+        harness.recoverRecords(new RecordOwnerResolver("beijing"), newest(stored), faults(random));
         harness.reconcile(desired, faults(random));
 
         var all = new ArrayList<>(stored);
@@ -180,7 +180,7 @@ class EntitiesProperties {
         var stored = AuthorityHarness.records(harness.authority.journals());
 
         harness.restore(Map.of());
-        harness.recoverRecords(new RecordOwnership("beijing"), newest(stored), faults(random));
+        harness.recoverRecords(new RecordOwnerResolver("beijing"), newest(stored), faults(random));
         harness.reconcile(desired, faults(random));
 
         var all = new ArrayList<>(stored);

@@ -6,7 +6,7 @@ import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
@@ -150,7 +150,7 @@ public record FabricFixture(
                 cidrs("10.244." + number + ".0/24"),
                 List.of(),
                 new TreeSet<>(),
-                CloudToEdgePolicy.PODS_ONLY,
+                CloudToEdgeAccess.PODS_ONLY,
                 0);
     }
 

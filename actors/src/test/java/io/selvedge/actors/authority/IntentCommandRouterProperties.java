@@ -8,11 +8,11 @@ import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.behavior.ReconcilerFixtures;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.entity.IntentVersion;
-import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.fabric.FabricInventorySnapshot;
 import io.selvedge.actors.fabric.FabricState.Member;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
@@ -64,7 +64,7 @@ class IntentCommandRouterProperties {
                         ClusterSetIntent.NONE,
                         PolicyIntent.EMPTY);
         var keys = PersistentSortedMap.<String, NodeKeys>empty();
-        var directory = FabricMemberIndex.EMPTY;
+        var directory = FabricInventorySnapshot.EMPTY;
         for (int step = 0; step < 80; step++) {
             intent = edit(intent, random);
             if (random.nextInt(4) == 0) {
@@ -102,7 +102,7 @@ class IntentCommandRouterProperties {
                 ackedInFull.onReply(envelope, problems);
             }
             if (random.nextInt(30) == 0) {
-                directory = FabricMemberIndex.EMPTY; // as after the loss of the journal
+                directory = FabricInventorySnapshot.EMPTY; // as after the loss of the journal
             }
         }
     }
@@ -120,7 +120,7 @@ class IntentCommandRouterProperties {
                                         fabric.community("red", 1),
                                         fabric.community("red", 2))
                                 .map(each ->
-                                        applyIntent(router(each), FabricMemberIndex.EMPTY)
+                                        applyIntent(router(each), FabricInventorySnapshot.EMPTY)
                                                 .digest()))
                 .doesNotHaveDuplicates();
     }
@@ -131,14 +131,14 @@ class IntentCommandRouterProperties {
     }
 
     private static FabricCommand.ApplyIntent applyIntent(
-            IntentCommandRouter router, FabricMemberIndex directory) {
+            IntentCommandRouter router, FabricInventorySnapshot directory) {
         var commands = router.fabricCommands(directory, new TreeSet<>(), Bytes.of(new byte[32]));
         return (FabricCommand.ApplyIntent) commands.outgoing().getFirst().command();
     }
 
     /** Returns the directory after the Fabric entity has accepted a command. */
-    private static FabricMemberIndex apply(
-            FabricCommand.ApplyIntent command, FabricMemberIndex directory, int revision) {
+    private static FabricInventorySnapshot apply(
+            FabricCommand.ApplyIntent command, FabricInventorySnapshot directory, int revision) {
         var members = new TreeMap<>(directory.members());
         for (var name : command.removedNodes()) {
             members.computeIfPresent(
@@ -152,7 +152,7 @@ class IntentCommandRouterProperties {
                                 (known, _) -> new Member(known.uid(), true, revision)));
         var named = new TreeMap<>(directory.resources());
         command.resources().forEach(entity -> named.put(entity.toString(), entity));
-        return new FabricMemberIndex(
+        return new FabricInventorySnapshot(
                 "a",
                 IntentVersion.NONE,
                 command.digest(),
@@ -202,7 +202,7 @@ class IntentCommandRouterProperties {
                 new TreeSet<>(),
                 random.nextBoolean() ? List.of(IpAddress.parse("192.0.2.1")) : List.of(),
                 new TreeSet<>(),
-                CloudToEdgePolicy.PODS_ONLY,
+                CloudToEdgeAccess.PODS_ONLY,
                 0);
     }
 

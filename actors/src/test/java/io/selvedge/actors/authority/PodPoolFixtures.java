@@ -5,7 +5,7 @@ package io.selvedge.actors.authority;
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
@@ -72,7 +72,7 @@ final class PodPoolFixtures {
                 new TreeSet<>(),
                 node.publicAddresses(),
                 new TreeSet<>(),
-                CloudToEdgePolicy.PODS_ONLY,
+                CloudToEdgeAccess.PODS_ONLY,
                 0);
     }
 }

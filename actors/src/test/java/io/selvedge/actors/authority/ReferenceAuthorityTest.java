@@ -11,7 +11,7 @@ import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
@@ -29,7 +29,7 @@ import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.replication.trust.Rosters;
+import io.selvedge.replication.trust.LiveRecordRosters;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
@@ -258,7 +258,7 @@ class ReferenceAuthorityTest {
                                 node.podCidrs(),
                                 node.publicAddresses(),
                                 new TreeSet<>(),
-                                CloudToEdgePolicy.PODS_ONLY,
+                                CloudToEdgeAccess.PODS_ONLY,
                                 0));
         var intent =
                 new Intent(
@@ -284,7 +284,7 @@ class ReferenceAuthorityTest {
         var decision = decide(FabricFixture.of(0, 1).community("line", 1).desiredState());
 
         var scope = new Scope.OfNode(subject("uid-1"));
-        var grant = Rosters.hash(RecordType.NODE_GRANT, subject("uid-1"));
+        var grant = LiveRecordRosters.hash(RecordType.NODE_GRANT, subject("uid-1"));
         assertThat(publications(decision, scope)).containsExactly(1L, 0L);
         assertThat(rosters(decision, scope)).containsExactly(roster(1, grant));
 

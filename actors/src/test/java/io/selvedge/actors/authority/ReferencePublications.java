@@ -11,7 +11,7 @@ import io.selvedge.model.Payload.Roster;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.replication.trust.Rosters;
+import io.selvedge.replication.trust.LiveRecordRosters;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -94,7 +94,8 @@ final class ReferencePublications {
 
     /** Lists an existing record in the roster without checking its payload. */
     void retain(Scope scope, RecordType type, Subject subject) {
-        live.computeIfAbsent(scope, _ -> new TreeSet<>()).add(Rosters.hash(type, subject));
+        live.computeIfAbsent(scope, _ -> new TreeSet<>())
+                .add(LiveRecordRosters.hash(type, subject));
     }
 
     /** Publishes a revocation. Revocations are permanent and are not listed in rosters. */

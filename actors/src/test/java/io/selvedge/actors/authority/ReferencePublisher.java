@@ -9,7 +9,7 @@ import io.selvedge.actors.authority.ReferenceAuthority.Decision;
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.Intent;
@@ -218,7 +218,7 @@ final class ReferencePublisher {
                 keys.recordKey(),
                 keys.ikeKey(),
                 keys.possession(),
-                CloudToEdgePolicy.PODS_ONLY,
+                CloudToEdgeAccess.PODS_ONLY,
                 0);
     }
 

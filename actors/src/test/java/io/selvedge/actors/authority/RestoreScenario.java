@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.actors.authority.InMemoryAuthority.Faults;
 import io.selvedge.actors.authority.InMemoryAuthority.JournaledEvent;
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
-import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.fabric.FabricInventorySnapshot;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,7 +60,7 @@ public final class RestoreScenario {
     private long epoch() {
         return harness.authority
                 .directory()
-                .map(FabricMemberIndex::intentVersion)
+                .map(FabricInventorySnapshot::intentVersion)
                 .orElseThrow()
                 .epoch();
     }

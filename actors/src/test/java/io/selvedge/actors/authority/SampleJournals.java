@@ -9,7 +9,7 @@ import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.PolicyEntityIds;
 import io.selvedge.actors.policy.PolicyCommand;
 import io.selvedge.actors.policy.UnsignedRecord;
-import io.selvedge.actors.publication.RecordOwnership;
+import io.selvedge.actors.publication.RecordOwnerResolver;
 import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Bytes;
@@ -64,8 +64,8 @@ public final class SampleJournals {
         for (var payload : clusterSetPayloads()) {
             harness.authority.send(
                     new CommandEnvelope(
-                            RecordOwnership.membershipId("beijing", payload),
-                            new ResourceCommand.Declare(
+                            RecordOwnerResolver.membershipId("beijing", payload),
+                            new ResourceCommand.SetDesiredState(
                                     harness.authority.directory().orElseThrow().intentVersion(),
                                     payload)));
         }
@@ -87,7 +87,7 @@ public final class SampleJournals {
         for (var command :
                 List.of(
                         new PolicyCommand.Commit(1, 0, List.of(), index, List.of()),
-                        new PolicyCommand.Stage(1, index))) {
+                        new PolicyCommand.StageRecords(1, index))) {
             harness.authority.send(new CommandEnvelope(PolicyEntityIds.SNAPSHOT, command));
             harness.authority.settle();
         }

@@ -48,7 +48,7 @@ class EntityBehaviorTest {
             try {
                 var callbacks = new EntityBehavior.Callbacks(_ -> {}, sent::add);
                 var replies = kit.<CommandReply>createTestProbe();
-                var declare = new NodeCommand.Declare(new IntentVersion(1, 1), spec);
+                var declare = new NodeCommand.SetDesiredState(new IntentVersion(1, 1), spec);
 
                 kit.spawn(EntityBehavior.create(id, definition, callbacks))
                         .tell(new CommandRequest(declare, replies.ref()));

@@ -14,9 +14,9 @@ import io.selvedge.actors.behavior.EntityMessage.QueryReply;
 import io.selvedge.actors.behavior.EntityMessage.QueryRequest;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.NodeCommand;
-import io.selvedge.actors.command.ReportOrigin;
 import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.command.TunnelEvent;
+import io.selvedge.actors.command.TunnelReportMetadata;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
@@ -25,7 +25,7 @@ import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.PublishedRecords;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.entity.ReportId;
-import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.fabric.FabricInventorySnapshot;
 import io.selvedge.actors.fabric.KeyOwnerIndex;
 import io.selvedge.actors.policy.PolicyCommand;
 import io.selvedge.actors.policy.PolicyDigests;
@@ -82,15 +82,19 @@ class EntityMessageTest {
                 EventExamples.reports().stream()
                         .map(report -> new TimestampedReport(AT, new HybridTimestamp(7, 1), report))
                         .toList();
-        var origin = new ReportOrigin(EDGE, new ReportId(1, 2), AT, new HybridTimestamp(7, 1), AT);
+        var origin =
+                new TunnelReportMetadata(
+                        EDGE, new ReportId(1, 2), AT, new HybridTimestamp(7, 1), AT);
         return Stream.of(
                 new NodeCommand.OpenReportEpoch(new OpenEpoch(Long.MIN_VALUE, 3), AT),
                 new NodeCommand.AcceptReports(new Batch(1, 2, 3, reports), AT),
-                new FabricCommand.Prune(
+                new FabricCommand.PruneRemovedServices(
                         new IntentVersion(1, 7),
                         new TreeSet<>(List.of(new EntityId(EntityKind.SERVICE, "shop/till")))),
-                new PolicyCommand.Audit(
-                        List.of(new PolicyCommand.Audit.Entry("deleted", Bytes.EMPTY))),
+                new PolicyCommand.JournalPolicyChanges(
+                        List.of(
+                                new PolicyCommand.JournalPolicyChanges.AuditedPolicyState(
+                                        "deleted", Bytes.EMPTY))),
                 new NodeCommand.AckTunnelReports(EDGE, new ReportId(1, 2)),
                 new TunnelCommand.DeliverReports(
                         EDGE,
@@ -109,8 +113,8 @@ class EntityMessageTest {
                 Map.<EntityQuery<?>, QueryResult>of(
                         new PublishedRecords.PageQuery(0),
                         new PublishedRecords(List.of(), 0),
-                        FabricMemberIndex.PageQuery.FIRST,
-                        FabricMemberIndex.EMPTY,
+                        FabricInventorySnapshot.PageQuery.FIRST,
+                        FabricInventorySnapshot.EMPTY,
                         new KeyOwnerIndex.OwnerQuery(new TreeSet<>()),
                         new KeyOwnerIndex(new TreeMap<>()),
                         PolicyDigests.PageQuery.EMPTY_PAGE,

@@ -17,7 +17,7 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.fabric.FabricEvent;
-import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.fabric.FabricInventorySnapshot;
 import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.resource.ResourceEvent;
@@ -204,7 +204,7 @@ class IntentReconcilerTest {
     void publishesAndRemovesPrunedServiceThatIsDeclaredAgain() throws Exception {
         removeManyServices();
         var late = entities.last(EntityKind.FABRIC);
-        assertThat(late.command()).isInstanceOf(FabricCommand.Prune.class);
+        assertThat(late.command()).isInstanceOf(FabricCommand.PruneRemovedServices.class);
 
         reconciler.reconcile(withServices("till-a", List.of("s1")));
         entities.send(late);
@@ -222,7 +222,8 @@ class IntentReconcilerTest {
         reconciler.reconcile(withServices("till-a", List.of("till")));
         var desk = new TreeSet<>(List.of(new EntityId(EntityKind.SERVICE, "shop/desk")));
         var prune =
-                new FabricCommand.Prune(authority.directory().orElseThrow().intentVersion(), desk);
+                new FabricCommand.PruneRemovedServices(
+                        authority.directory().orElseThrow().intentVersion(), desk);
         entities.beforeNext = new CommandEnvelope("beijing", prune);
 
         reconciler.reconcile(withServices("till-a"));
@@ -391,7 +392,7 @@ class IntentReconcilerTest {
                 EntityId entity, EntityQuery<R> query) {
             return entities.ask(entity, query)
                     .thenApply(result -> {
-                        if (result instanceof FabricMemberIndex page) {
+                        if (result instanceof FabricInventorySnapshot page) {
                             directoryEntries += page.members().size() + page.resources().size();
                         }
                         return result;

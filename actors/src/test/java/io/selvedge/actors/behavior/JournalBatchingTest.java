@@ -170,7 +170,8 @@ class JournalBatchingTest {
     }
 
     private void send(ActorRef<EntityMessage> entity) {
-        entity.tell(new CommandRequest(new NodeCommand.Recover(List.of()), replies.ref()));
+        entity.tell(
+                new CommandRequest(new NodeCommand.RecoverLostRecords(List.of()), replies.ref()));
     }
 
     /** Blocks all transactions until the returned action runs, and resets the counters. */

@@ -21,7 +21,7 @@ import io.selvedge.actors.sharding.AuthoritySharding;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
@@ -242,7 +242,7 @@ class MessageSizeTest {
                 new TreeSet<>(),
                 List.of(),
                 new TreeSet<>(),
-                CloudToEdgePolicy.PODS_ONLY,
+                CloudToEdgeAccess.PODS_ONLY,
                 0);
     }
 

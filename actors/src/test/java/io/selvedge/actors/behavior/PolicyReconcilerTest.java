@@ -39,7 +39,7 @@ import io.selvedge.model.Role;
 import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.record.SignedRecords;
+import io.selvedge.replication.record.SignedRecordFilters;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -83,7 +83,7 @@ class PolicyReconcilerTest {
                         RecordType.NODE_PODS,
                         RecordType.NODE_PODS);
         assertThat(completeIndex().publishedAt()).isEqualTo(now.getEpochSecond());
-        assertThat(SignedRecords.payloads(records, NodePods.class))
+        assertThat(SignedRecordFilters.payloads(records, NodePods.class))
                 .extracting(pods -> pods.pods().size())
                 .containsExactlyInAnyOrder(0, 0, 1);
     }
@@ -116,11 +116,11 @@ class PolicyReconcilerTest {
             records.addAll(apply(intent(1, "a", CLOUD, "web" + i)));
         }
 
-        assertThat(SignedRecords.payloads(records, PolicySnapshotIndex.class))
+        assertThat(SignedRecordFilters.payloads(records, PolicySnapshotIndex.class))
                 .hasSizeBetween(5, 10);
-        assertThat(SignedRecords.payloads(records, NodePods.class)).hasSize(100);
+        assertThat(SignedRecordFilters.payloads(records, NodePods.class)).hasSize(100);
         assertThat(
-                        SignedRecords.payloads(
+                        SignedRecordFilters.payloads(
                                 apply(intent(2, "a", CLOUD, "x")), PolicySnapshotIndex.class))
                 .hasSize(1);
         var last = desired(FABRIC, intent(2, "a", CLOUD, "last"));
@@ -128,7 +128,7 @@ class PolicyReconcilerTest {
         assertThat(deferred).isBetween(Duration.ofMillis(1), Duration.ofSeconds(2));
         now = now.plus(deferred);
         assertThat(
-                        SignedRecords.payloads(
+                        SignedRecordFilters.payloads(
                                 apply(last.intent().policies()), PolicySnapshotIndex.class))
                 .hasSize(1);
     }
@@ -253,7 +253,7 @@ class PolicyReconcilerTest {
         sender.reconcilePolicies(desired, false, Set.of(unconfirmed), now);
         return Objects.requireNonNull(
                 PolicyRecordPacker.unpackPolicies(
-                        SignedRecords.payloads(sender.publishedPolicies(), Payload.class)));
+                        SignedRecordFilters.payloads(sender.publishedPolicies(), Payload.class)));
     }
 
     @Test
@@ -275,14 +275,16 @@ class PolicyReconcilerTest {
         apply(intent);
 
         assertThat(
-                        SignedRecords.payloads(
+                        SignedRecordFilters.payloads(
                                 apply(reconciler, FabricFixture.of(0, 3), intent), NodePods.class))
                 .extracting(NodePods::parts)
                 .containsExactly(0);
         apply(reconciler, FabricFixture.of(0, 3), PolicyIntent.DISABLED);
         assertThat(completeIndex().enabled()).isFalse();
         assertThat(reconciler.publishedPolicies()).hasSize(1);
-        assertThat(SignedRecords.payloads(SignedRecords.newest(signed), PolicySnapshotBucket.class))
+        assertThat(
+                        SignedRecordFilters.payloads(
+                                SignedRecordFilters.newest(signed), PolicySnapshotBucket.class))
                 .allMatch(bucket -> bucket.data().size() == 0);
         int before = authority.eventCount();
         reconciler.recoverRecords(signed);
@@ -308,7 +310,7 @@ class PolicyReconcilerTest {
         var backup = authority.history();
         apply(intent(5, "b", EDGE, "db"));
         for (boolean rebuild : List.of(false, true)) {
-            var stored = SignedRecords.newest(signed);
+            var stored = SignedRecordFilters.newest(signed);
             authority.restore(
                     rebuild
                             ? RebuiltJournal.of("beijing", SIGNER.key(), SIGNER.key(), stored)
@@ -319,7 +321,8 @@ class PolicyReconcilerTest {
             apply(restarted, FABRIC, intent(2, "c", EDGE, "cache"));
 
             assertThat(completeIndex().buckets()).hasSize(2);
-            assertThat(SignedRecords.newest(signed)).containsAll(restarted.publishedPolicies());
+            assertThat(SignedRecordFilters.newest(signed))
+                    .containsAll(restarted.publishedPolicies());
             assertThat(stored).doesNotContainAnyElementsOf(restarted.publishedPolicies());
             assertThat(authority.directory().orElseThrow().resources()).isEmpty();
         }
@@ -404,10 +407,10 @@ class PolicyReconcilerTest {
     private PolicySnapshotIndex completeIndex() {
         var all = new ArrayList<>(signed);
         all.addAll(signedSince(0));
-        var newest = SignedRecords.newest(all);
-        var index = SignedRecords.payloads(newest, PolicySnapshotIndex.class).getFirst();
+        var newest = SignedRecordFilters.newest(all);
+        var index = SignedRecordFilters.payloads(newest, PolicySnapshotIndex.class).getFirst();
         var parts = new TreeMap<String, PolicySnapshotBucket>();
-        SignedRecords.payloads(newest, PolicySnapshotBucket.class)
+        SignedRecordFilters.payloads(newest, PolicySnapshotBucket.class)
                 .forEach(bucket -> parts.put(bucket.name(), bucket));
         index.buckets()
                 .forEach((number, entry) -> {
@@ -462,7 +465,7 @@ class PolicyReconcilerTest {
                 new NetworkPolicy.Rule(
                         "",
                         NetworkPolicy.Action.ACCEPT,
-                        List.of(new NetworkPolicy.Peer.Pods(all)),
+                        List.of(new NetworkPolicy.Peer.PodSelectorPeer(all)),
                         List.of());
         var policies = new TreeMap<String, NetworkPolicy>();
         for (int i = 0; i < count; i++) {

@@ -13,7 +13,7 @@ import io.selvedge.actors.backup.BackupRow;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.PublishedRecords;
-import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.fabric.FabricInventorySnapshot;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalBackups;
 import io.selvedge.actors.persistence.JournalSettings;
@@ -24,7 +24,7 @@ import io.selvedge.actors.sharding.CloudNodeLocation;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
@@ -173,7 +173,7 @@ class RecoveryScaleTest {
         int before;
         do {
             before = authority.eventCount();
-            var known = authority.directory().orElse(FabricMemberIndex.EMPTY);
+            var known = authority.directory().orElse(FabricInventorySnapshot.EMPTY);
             for (var envelope :
                     router.fabricCommands(known, new TreeSet<>(), Bytes.of(new byte[32]))
                             .outgoing()) {
@@ -209,7 +209,7 @@ class RecoveryScaleTest {
                             new TreeSet<>(),
                             List.of(),
                             new TreeSet<>(),
-                            CloudToEdgePolicy.PODS_ONLY,
+                            CloudToEdgeAccess.PODS_ONLY,
                             0));
         }
         var pool = new PodPool(Cidr.parse("10.128.0.0/10"), 26);

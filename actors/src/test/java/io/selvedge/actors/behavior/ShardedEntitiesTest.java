@@ -5,17 +5,17 @@ package io.selvedge.actors.behavior;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.sharding.EntityShardingConfig.Retention;
+import io.selvedge.actors.sharding.EntityShardingConfig.PassivationPolicy;
 import org.junit.jupiter.api.Test;
 
 class ShardedEntitiesTest {
     @Test
     void passivatesServiceEntitiesOnlyOnSingleCloudNode() {
         assertThat(ShardedEntities.retention(EntityKind.SERVICE, true))
-                .isInstanceOf(Retention.UntilIdle.class);
+                .isInstanceOf(PassivationPolicy.PassivateWhenIdle.class);
         assertThat(ShardedEntities.retention(EntityKind.SERVICE, false))
-                .isInstanceOf(Retention.Permanent.class);
+                .isInstanceOf(PassivationPolicy.NeverPassivate.class);
         assertThat(ShardedEntities.retention(EntityKind.NODE, true))
-                .isInstanceOf(Retention.Permanent.class);
+                .isInstanceOf(PassivationPolicy.NeverPassivate.class);
     }
 }

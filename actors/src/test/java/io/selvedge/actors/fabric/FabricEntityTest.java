@@ -104,13 +104,13 @@ class FabricEntityTest {
     }
 
     private NodeAllocation allocated(int node, NodeAllocationRequest claim) {
-        var answer = (NodeCommand.Grant) answer(node, claim);
+        var answer = (NodeCommand.ConfirmAllocation) answer(node, claim);
         assertThat(answer.claim()).isEqualTo(claim);
         return answer.allocation();
     }
 
     private String rejection(int node, NodeAllocationRequest claim) {
-        return ((NodeCommand.Refuse) answer(node, claim)).problem().toString();
+        return ((NodeCommand.RejectAllocation) answer(node, claim)).problem().toString();
     }
 
     private Object answer(int node, NodeAllocationRequest claim) {

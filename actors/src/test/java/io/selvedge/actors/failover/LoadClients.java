@@ -102,7 +102,8 @@ final class LoadClients {
             var desired = new Community(community, members(revision));
             var version = new IntentVersion(1, revision);
             var envelope =
-                    new CommandEnvelope(community, new ResourceCommand.Declare(version, desired));
+                    new CommandEnvelope(
+                            community, new ResourceCommand.SetDesiredState(version, desired));
             try {
                 var outcome = entities.send(envelope).toCompletableFuture().get();
                 // The event count is 0 if an earlier attempt succeeded but its reply was lost.

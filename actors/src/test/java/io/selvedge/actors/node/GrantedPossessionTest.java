@@ -73,10 +73,10 @@ class GrantedPossessionTest {
                 handle(
                         entity,
                         entity.empty(),
-                        new NodeCommand.Declare(new IntentVersion(1, 1), spec));
+                        new NodeCommand.SetDesiredState(new IntentVersion(1, 1), spec));
         var claim = Objects.requireNonNull(RequestsToFabricEntity.claim(state));
         var allocation = new NodeAllocation(IpAddress.parse("100.64.0.10"), intent.podCidrs());
-        state = handle(entity, state, new NodeCommand.Grant(claim, allocation));
+        state = handle(entity, state, new NodeCommand.ConfirmAllocation(claim, allocation));
         return entity.currentRecords(state).stream()
                 .map(record -> record.decode().map(DecodedRecord::payload).orElseThrow())
                 .filter(NodeGrant.class::isInstance)

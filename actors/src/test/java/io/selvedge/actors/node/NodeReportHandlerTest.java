@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.actors.authority.CheapSigner;
 import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.command.NodeCommand;
-import io.selvedge.actors.command.ReportOrigin;
 import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.command.TunnelEvent;
+import io.selvedge.actors.command.TunnelReportMetadata;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityDecision;
 import io.selvedge.actors.entity.ReportId;
@@ -19,7 +19,7 @@ import io.selvedge.actors.node.NodeEvent.ReportsLost;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
-import io.selvedge.model.Report.Gap;
+import io.selvedge.model.Report.LostReportsPlaceholder;
 import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.ReportCause;
@@ -45,7 +45,8 @@ class NodeReportHandlerTest {
     private static final Subject PEER = Subject.parse("beijing/uid-2");
     private static final Instant AT = Instant.parse("2026-11-22T10:15:30Z");
     private static final Instant RECEIVED = AT.plusSeconds(1);
-    private static final Report EMPTY_INVENTORY = new Report.Inventory(null, new TreeSet<>(), true);
+    private static final Report EMPTY_INVENTORY =
+            new Report.PlannedPeerRange(null, new TreeSet<>(), true);
     private static final Report STARTED = new Report.Started(ReportCause.of("a rule"));
 
     private final NodeEntity entity =
@@ -91,7 +92,11 @@ class NodeReportHandlerTest {
 
     @Test
     void advancesReportNumberPastGap() {
-        submit(1, 1, new Gap(Gap.LossCause.NO_ROOM, 3, HybridTimestamp.ZERO));
+        submit(
+                1,
+                1,
+                new LostReportsPlaceholder(
+                        LostReportsPlaceholder.LossCause.NO_ROOM, 3, HybridTimestamp.ZERO));
         assertThat(submit(1, 4, STARTED)).hasSize(1);
         assertThat(
                         entity.receipt(
@@ -154,7 +159,7 @@ class NodeReportHandlerTest {
                 1,
                 1,
                 tunnel(PEER),
-                new Report.Inventory(PEER, new TreeSet<>(), true),
+                new Report.PlannedPeerRange(PEER, new TreeSet<>(), true),
                 EMPTY_INVENTORY,
                 EMPTY_INVENTORY,
                 tunnel(PEER));
@@ -186,7 +191,7 @@ class NodeReportHandlerTest {
 
         assertThat(first).hasSize(NodeReportHandler.MAX_CONCURRENT_REMOVALS);
         assertThat(acknowledgeAll(first)).isEqualTo(100);
-        assertThat(state.retained().peers()).isEqualTo(ReportedPeers.NONE);
+        assertThat(state.retained().peers()).isEqualTo(ReportedTunnelPeers.NONE);
     }
 
     @Test
@@ -194,7 +199,8 @@ class NodeReportHandlerTest {
         var down = new HealthChange(HealthChange.Level.DOWN, 3_000, "no reply");
         submit(1, 1, new Report.Health(null, down), new Report.Health(PEER, down));
         var origin =
-                new ReportOrigin(NODE, new ReportId(1, 2), AT, new HybridTimestamp(2, 0), RECEIVED);
+                new TunnelReportMetadata(
+                        NODE, new ReportId(1, 2), AT, new HybridTimestamp(2, 0), RECEIVED);
         assertThat(entity.outstanding(state))
                 .extracting(CommandEnvelope::command)
                 .containsExactly(

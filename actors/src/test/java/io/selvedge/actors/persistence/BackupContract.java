@@ -130,9 +130,10 @@ abstract class BackupContract {
     @Test
     void preservesSnapshotsAndAkkaInternalRows() throws Exception {
         var from = from(directory.resolve("from"));
-        var content = new BackupRow.Content(13, "AB", Bytes.ofHex("00ff7b"));
-        var json = new BackupRow.Content(31, "State", text("{\"a\":1.50,\"b\":\"\u00e9\"}"));
-        var odd = new BackupRow.Content(31, "State", text("{\"a\" : 1, \"a\" : 2}"));
+        var content = new BackupRow.SerializedPayload(13, "AB", Bytes.ofHex("00ff7b"));
+        var json =
+                new BackupRow.SerializedPayload(31, "State", text("{\"a\":1.50,\"b\":\"\u00e9\"}"));
+        var odd = new BackupRow.SerializedPayload(31, "State", text("{\"a\" : 1, \"a\" : 2}"));
         var rows =
                 List.<BackupRow>of(
                         event("/sharding/NodeShard/3", 7, true, content, null),
@@ -219,8 +220,8 @@ abstract class BackupContract {
             String entity,
             long number,
             boolean deleted,
-            BackupRow.Content content,
-            BackupRow.@Nullable Content meta) {
+            BackupRow.SerializedPayload content,
+            BackupRow.@Nullable SerializedPayload meta) {
         return new BackupRow.Event(
                 entity, number, deleted, "w", 1, "", new TreeSet<>(), content, meta);
     }

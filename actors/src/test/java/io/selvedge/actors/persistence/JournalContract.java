@@ -194,7 +194,7 @@ abstract class JournalContract {
     /** A projection handler that inserts a row for each event, and fails once after an insert. */
     private static final class FailOnceHandler
             extends JdbcHandler<
-                    akka.projection.eventsourced.EventEnvelope<Counted>, JournalSession> {
+                    akka.projection.eventsourced.EventEnvelope<Counted>, ProjectionJdbcSession> {
         private final AtomicBoolean fails;
 
         FailOnceHandler(AtomicBoolean fails) {
@@ -203,7 +203,8 @@ abstract class JournalContract {
 
         @Override
         public void process(
-                JournalSession session, akka.projection.eventsourced.EventEnvelope<Counted> event)
+                ProjectionJdbcSession session,
+                akka.projection.eventsourced.EventEnvelope<Counted> event)
                 throws Exception {
             session.withConnection(connection -> {
                 try (var insert = connection.prepareStatement("INSERT INTO seen VALUES (?, ?)")) {

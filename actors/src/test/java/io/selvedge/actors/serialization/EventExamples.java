@@ -8,8 +8,8 @@ import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.CheapSigner;
 import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.command.NodeSpec;
-import io.selvedge.actors.command.ReportOrigin;
 import io.selvedge.actors.command.TunnelEvent;
+import io.selvedge.actors.command.TunnelReportMetadata;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
@@ -24,7 +24,7 @@ import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.HealthChange;
@@ -184,7 +184,7 @@ public final class EventExamples {
                                 cidrs(),
                                 List.of(IpAddress.parse("10.99.2.2")),
                                 new TreeSet<>(),
-                                CloudToEdgePolicy.PODS_ONLY,
+                                CloudToEdgeAccess.PODS_ONLY,
                                 0),
                         6,
                         KEYS,
@@ -245,7 +245,7 @@ public final class EventExamples {
     }
 
     private static List<Object> tunnel() {
-        var origin = new ReportOrigin(EDGE1, new ReportId(2, 42), AT, HLC, RECEIVED);
+        var origin = new TunnelReportMetadata(EDGE1, new ReportId(2, 42), AT, HLC, RECEIVED);
         return List.of(
                 new TunnelEvent.StageChanged(
                         TunnelStage.ESTABLISHED, PathKind.DIRECT, CAUSE, origin),
@@ -262,8 +262,9 @@ public final class EventExamples {
                 new Report.DriftRepaired("nft", 2, CAUSE),
                 new Report.Fault("underlay", false, CAUSE),
                 new Report.Health(EDGE2, DOWN),
-                new Report.Inventory(null, new TreeSet<>(List.of(EDGE2)), true),
-                new Report.Gap(Report.Gap.LossCause.NO_ROOM, 12, HLC),
+                new Report.PlannedPeerRange(null, new TreeSet<>(List.of(EDGE2)), true),
+                new Report.LostReportsPlaceholder(
+                        Report.LostReportsPlaceholder.LossCause.NO_ROOM, 12, HLC),
                 new Report.Unknown(Bytes.ofHex("0a0b")));
     }
 

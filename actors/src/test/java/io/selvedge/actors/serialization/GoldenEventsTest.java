@@ -27,13 +27,13 @@ import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.ClusterSetAdmission;
-import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.Report;
+import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import java.io.IOException;
@@ -230,7 +230,7 @@ class GoldenEventsTest {
     void roundTripsServiceExport() throws IOException {
         var entries = new TreeMap<>(Map.of("a", "b"));
         var export =
-                new ClusterSetExport(
+                new ServiceExportSettings(
                         7, entries, new TreeMap<>(), entries, List.of(IpFamily.IPV6), true, "");
         var spec = ServiceSpec.tombstone("shop", "till").withExport(export);
 

@@ -51,10 +51,10 @@ public final class Counter
     }
 
     static EntityShardingConfig<Command> remembered() {
-        return kind(new EntityShardingConfig.Retention.Permanent());
+        return kind(new EntityShardingConfig.PassivationPolicy.NeverPassivate());
     }
 
-    static EntityShardingConfig<Command> kind(EntityShardingConfig.Retention retention) {
+    static EntityShardingConfig<Command> kind(EntityShardingConfig.PassivationPolicy retention) {
         return new EntityShardingConfig<>(KEY, retention, context -> create(context.getEntityId()));
     }
 

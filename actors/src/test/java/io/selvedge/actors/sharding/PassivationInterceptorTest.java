@@ -45,8 +45,8 @@ class PassivationInterceptorTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration ASK_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration IDLE_TIMEOUT = Duration.ofMillis(300);
-    private static final EntityShardingConfig.Retention SHORT_RETENTION =
-            new EntityShardingConfig.Retention.UntilIdle(IDLE_TIMEOUT);
+    private static final EntityShardingConfig.PassivationPolicy SHORT_RETENTION =
+            new EntityShardingConfig.PassivationPolicy.PassivateWhenIdle(IDLE_TIMEOUT);
 
     @TempDir private Path directory;
     private final AtomicInteger starts = new AtomicInteger();
@@ -93,7 +93,8 @@ class PassivationInterceptorTest {
 
     @Test
     void startsRememberedEntityAfterRestartWithoutRequest() {
-        var kind = kind(new EntityShardingConfig.Retention.Permanent(), Counter::create);
+        var kind =
+                kind(new EntityShardingConfig.PassivationPolicy.NeverPassivate(), Counter::create);
         count(start(kind), kind, "1");
         system.terminate();
         system.getWhenTerminated().toCompletableFuture().join();
@@ -125,7 +126,7 @@ class PassivationInterceptorTest {
     }
 
     private EntityShardingConfig<Counter.Command> kind(
-            EntityShardingConfig.Retention retention,
+            EntityShardingConfig.PassivationPolicy retention,
             Function<String, Behavior<Counter.Command>> entity) {
         return new EntityShardingConfig<>(
                 Counter.KEY,

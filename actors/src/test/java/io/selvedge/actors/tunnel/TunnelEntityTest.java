@@ -4,10 +4,10 @@ package io.selvedge.actors.tunnel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.command.ReportOrigin;
 import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.command.TunnelEvent.StageChanged;
+import io.selvedge.actors.command.TunnelReportMetadata;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
@@ -98,7 +98,7 @@ class TunnelEntityTest {
 
     private TunnelEvent report(Subject reporter, TunnelStage stage) {
         var origin =
-                new ReportOrigin(
+                new TunnelReportMetadata(
                         reporter,
                         new ReportId(1, ++reports),
                         Instant.EPOCH,

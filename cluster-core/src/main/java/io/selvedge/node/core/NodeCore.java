@@ -12,19 +12,19 @@ import io.selvedge.model.Report;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerReachability;
-import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.IkeWorkerFallbackPlanRewriter;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.RemoteClusterRouteRewriter;
 import io.selvedge.plan.TcpFallbackPlanRewriter;
+import io.selvedge.plan.UnderlayPrefixesAndRoutes;
 import io.selvedge.plan.UplinkChoice;
-import io.selvedge.plan.service.FlapDamping;
+import io.selvedge.plan.service.PeerHealthFlapDamper;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
-import io.selvedge.report.ChangeReporter;
+import io.selvedge.report.PlanAndPathChangeReporter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -64,7 +64,7 @@ public final class NodeCore {
 
     private final Function<View, Plan> planner;
     private final ReconcileScheduler scheduler;
-    private final ChangeReporter reporter = new ChangeReporter();
+    private final PlanAndPathChangeReporter reporter = new PlanAndPathChangeReporter();
     private final Map<RecordSlot, SignedRecord> published = new LinkedHashMap<>();
     private final List<NodeEffect> effects = new ArrayList<>();
     private final Map<RecordType, Payload> localRecords = new TreeMap<>();
@@ -72,7 +72,7 @@ public final class NodeCore {
     private @Nullable TrustedServices services;
     private @Nullable TrustedPolicies policies;
     private TrustedExports exports = TrustedExports.NONE;
-    private Map<Subject, FlapDamping.ProbeResult> probed = Map.of();
+    private Map<Subject, PeerHealthFlapDamper.ProbeResult> probed = Map.of();
     private NodeInput.@Nullable PathsObserved lastPaths;
     private @Nullable IpAddress boundAddress;
     private boolean planningFailed;
@@ -80,7 +80,7 @@ public final class NodeCore {
     private Set<Subject> udpBlocked = Set.of();
     private Set<Subject> bypassedWorkers = Set.of();
     private UplinkChoice uplinkChoice = UplinkChoice.HOST_ROUTES;
-    private HostNetwork underlay = HostNetwork.UNKNOWN;
+    private UnderlayPrefixesAndRoutes underlay = UnderlayPrefixesAndRoutes.UNKNOWN;
     private SortedMap<Cidr, Cidr> overlapping = new TreeMap<>();
     private SortedSet<Subject> reachablePeers = new TreeSet<>();
     private Set<IpAddress> remoteConnectors = Set.of();
@@ -184,13 +184,13 @@ public final class NodeCore {
             case NodeInput.PathMtuMeasured(var peer, var mtu) ->
                     effects.add(new NodeEffect.SetPathMtu(peer, mtu));
             case NodeInput.ConnectorForwardingProbed(var connector, var answered) ->
-                    effects.add(new NodeEffect.RecordForwardingProbe(connector, answered));
+                    effects.add(new NodeEffect.DeliverForwardingProbeResult(connector, answered));
             case NodeInput.PathsObserved seen -> onPathsObserved(seen);
             case NodeInput.FellBackToRelay(var peer) ->
                     effects.add(new NodeEffect.AnnounceRelayFallback(peer));
             case NodeInput.PeerFellBackToRelay(var peer) ->
                     effects.add(new NodeEffect.RecheckPath(peer));
-            case NodeInput.RecordsPublished(var records) -> {
+            case NodeInput.AuthorityRecordsPublished(var records) -> {
                 records.forEach(record -> published.put(record.slot(), record));
                 effects.add(new NodeEffect.PublishAuthorityRecords(records));
             }
@@ -213,7 +213,7 @@ public final class NodeCore {
         view = newView;
         report(reporter.onEpoch(newView.epoch()));
         plan(newView);
-        effects.add(new NodeEffect.UpdateView(newView));
+        effects.add(new NodeEffect.UpdateReportingView(newView));
         updatePolicies();
         updateServices();
         join();
@@ -272,7 +272,7 @@ public final class NodeCore {
             var overlaps = underlay.overlaps(newView);
             if (!overlaps.equals(overlapping)) {
                 overlapping = overlaps;
-                effects.add(new NodeEffect.WarnOverlaps(overlaps));
+                effects.add(new NodeEffect.WarnAddressOverlaps(overlaps));
             }
             if (planningFailed) {
                 planningFailed = false;
@@ -286,7 +286,7 @@ public final class NodeCore {
         }
     }
 
-    private void updateHostNetwork(HostNetwork now) {
+    private void updateHostNetwork(UnderlayPrefixesAndRoutes now) {
         boolean changed = !now.equals(underlay);
         underlay = now;
         if (changed && view != null) {
@@ -352,7 +352,7 @@ public final class NodeCore {
     }
 
     private boolean isDown(Subject peer) {
-        return probed.get(peer) instanceof FlapDamping.ProbeResult(var health, _)
+        return probed.get(peer) instanceof PeerHealthFlapDamper.ProbeResult(var health, _)
                 && health == PathHealth.DOWN;
     }
 
@@ -371,7 +371,7 @@ public final class NodeCore {
             effects.add(new NodeEffect.BindFabricAddress(boundAddress));
         }
         if (view != null) {
-            effects.add(new NodeEffect.UpdateView(view));
+            effects.add(new NodeEffect.UpdateReportingView(view));
             effects.add(new NodeEffect.SetReachablePeers(reachablePeers));
         }
         if (!remoteConnectors.isEmpty()) {

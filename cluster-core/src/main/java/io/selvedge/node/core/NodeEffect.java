@@ -8,7 +8,7 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.Report;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.service.FlapDamping;
+import io.selvedge.plan.service.PeerHealthFlapDamper;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.TrustedExports;
@@ -82,7 +82,7 @@ public sealed interface NodeEffect {
             TrustedServices services,
             View view,
             Plan plan,
-            Map<Subject, FlapDamping.ProbeResult> peers,
+            Map<Subject, PeerHealthFlapDamper.ProbeResult> peers,
             TrustedExports exports)
             implements NodeEffect {}
 
@@ -108,8 +108,8 @@ public sealed interface NodeEffect {
      * Warns the operator about address overlaps. The map contains each prefix of the host's network
      * that overlaps the fabric, with the fabric prefix that it overlaps.
      */
-    record WarnOverlaps(SortedMap<Cidr, Cidr> prefixes) implements NodeEffect {
-        public WarnOverlaps {
+    record WarnAddressOverlaps(SortedMap<Cidr, Cidr> prefixes) implements NodeEffect {
+        public WarnAddressOverlaps {
             prefixes = new TreeMap<>(prefixes);
         }
     }
@@ -138,7 +138,8 @@ public sealed interface NodeEffect {
      * Forwards the result in a {@link NodeInput.ConnectorForwardingProbed} event to the path
      * controller.
      */
-    record RecordForwardingProbe(IpAddress connector, boolean answered) implements NodeEffect {}
+    record DeliverForwardingProbeResult(IpAddress connector, boolean answered)
+            implements NodeEffect {}
 
     /**
      * Notifies the gossip and reporting components that the host has its fabric address, so that
@@ -174,7 +175,7 @@ public sealed interface NodeEffect {
      * Gives the reporting component the node's current trusted state, which determines the nodes
      * that may receive reports.
      */
-    record UpdateView(View view) implements NodeEffect {}
+    record UpdateReportingView(View view) implements NodeEffect {}
 
     /** Adds reports for the authority to the outbox. */
     record EnqueueReports(List<Report> reports) implements NodeEffect {

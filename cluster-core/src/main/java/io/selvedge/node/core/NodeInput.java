@@ -6,12 +6,12 @@ import io.selvedge.model.HealthChange;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Subject;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PeerPath;
-import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.UnderlayPrefixesAndRoutes;
 import io.selvedge.plan.UplinkChoice;
-import io.selvedge.plan.service.FlapDamping;
+import io.selvedge.plan.service.PeerHealthFlapDamper;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.TrustedExports;
@@ -44,7 +44,7 @@ public sealed interface NodeInput {
     /**
      * The health or latency of a peer has changed. The map contains the probe results of all peers.
      */
-    record PeersProbed(Map<Subject, FlapDamping.ProbeResult> peers) implements NodeInput {
+    record PeersProbed(Map<Subject, PeerHealthFlapDamper.ProbeResult> peers) implements NodeInput {
         public PeersProbed {
             peers = Map.copyOf(peers);
         }
@@ -86,7 +86,7 @@ public sealed interface NodeInput {
      * The prefixes or routes of the host's own (underlay) network have been read and may have
      * changed.
      */
-    record HostNetworkChanged(HostNetwork underlay) implements NodeInput {}
+    record HostNetworkChanged(UnderlayPrefixesAndRoutes underlay) implements NodeInput {}
 
     /** A {@link NodeEffect.Reconcile} pass has succeeded, so the host matches the plan. */
     record PlanApplied(Plan plan) implements NodeInput {}
@@ -153,7 +153,8 @@ public sealed interface NodeInput {
     record UplinkChanged(UplinkChoice choice) implements NodeInput {}
 
     /** The path controller has polled the paths of a plan and executed the resulting actions. */
-    record PathsObserved(Plan plan, ObservedPaths observed, SortedMap<String, PeerPath> paths)
+    record PathsObserved(
+            Plan plan, IkeSaAndRouteSnapshot observed, SortedMap<String, PeerPath> paths)
             implements NodeInput {}
 
     /**
@@ -169,8 +170,8 @@ public sealed interface NodeInput {
     record PeerFellBackToRelay(Subject peer) implements NodeInput {}
 
     /** The authority that runs on this node has published records. */
-    record RecordsPublished(Collection<SignedRecord> records) implements NodeInput {
-        public RecordsPublished {
+    record AuthorityRecordsPublished(Collection<SignedRecord> records) implements NodeInput {
+        public AuthorityRecordsPublished {
             records = List.copyOf(records);
         }
     }

@@ -3,8 +3,8 @@
 package io.selvedge.paths.liveness;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.PathEstimator;
 import io.selvedge.paths.PathQuality;
+import io.selvedge.paths.PathRttLossEstimator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -51,7 +51,7 @@ public final class ProbeReplyLog {
      */
     private final Map<IpAddress, Map<IpAddress, Long>> baselines = new HashMap<>();
 
-    private final Map<IpAddress, PathEstimator> estimators = new HashMap<>();
+    private final Map<IpAddress, PathRttLossEstimator> estimators = new HashMap<>();
 
     /** The replies that each peer has sent through the relay since its last direct reply. */
     private final Map<IpAddress, RelayedReplies> relayed = new HashMap<>();
@@ -98,8 +98,8 @@ public final class ProbeReplyLog {
         return estimator == null ? PathQuality.UNKNOWN : estimator.quality();
     }
 
-    private PathEstimator estimator(IpAddress address) {
-        return estimators.computeIfAbsent(address, _ -> new PathEstimator());
+    private PathRttLossEstimator estimator(IpAddress address) {
+        return estimators.computeIfAbsent(address, _ -> new PathRttLossEstimator());
     }
 
     /** Records that a probe to the address timed out. */

@@ -4,7 +4,7 @@ package io.selvedge.paths.liveness;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.plan.PeerPlan.IkeDaemon;
 import io.selvedge.plan.Plan;
@@ -28,21 +28,21 @@ public final class ProbeTargetSelector {
     static final long COOLDOWN_MILLIS = 30_000;
 
     private final ProbeReplyLog probes;
-    private final Map<IpAddress, Counters> counters = new HashMap<>();
+    private final Map<IpAddress, TunnelPacketCounters> counters = new HashMap<>();
     private final Map<IpAddress, Long> suspectedAt = new HashMap<>();
     private final SortedSet<IpAddress> unanswered = new TreeSet<>();
 
     /**
      * The packet counters of a peer's tunnels at the time when the last inbound packet was seen.
      */
-    private record Counters(long in, long out) {}
+    private record TunnelPacketCounters(long in, long out) {}
 
     public ProbeTargetSelector(ProbeReplyLog probes) {
         this.probes = probes;
     }
 
     /** Returns the fabric addresses of the peers to probe continuously from now on. */
-    public SortedSet<IpAddress> step(Plan plan, ObservedPaths observed, long now) {
+    public SortedSet<IpAddress> step(Plan plan, IkeSaAndRouteSnapshot observed, long now) {
         var established = new TreeSet<IpAddress>();
         unanswered.clear();
         suspectedAt.values().removeIf(at -> now - at >= COOLDOWN_MILLIS);
@@ -67,7 +67,7 @@ public final class ProbeTargetSelector {
         long out = tunnels.packets(IkeSa.ChildSa::packetsOut);
         var last = counters.get(peer);
         if (last == null || last.in() != in || out < last.out()) {
-            counters.put(peer, new Counters(in, out));
+            counters.put(peer, new TunnelPacketCounters(in, out));
         } else if (out - last.out() >= UNANSWERED_THRESHOLD - 1 + probes.quality(peer).attempts()
                 && suspectedAt.putIfAbsent(peer, now) == null) {
             unanswered.add(peer);

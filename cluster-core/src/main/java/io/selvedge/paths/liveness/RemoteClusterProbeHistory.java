@@ -3,7 +3,7 @@
 package io.selvedge.paths.liveness;
 
 import io.selvedge.model.FlapDampingPolicy;
-import io.selvedge.paths.PathEstimator;
+import io.selvedge.paths.PathRttLossEstimator;
 import io.selvedge.paths.RemoteClusterProbeKind;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +29,7 @@ public final class RemoteClusterProbeHistory {
             new FlapDampingPolicy(4_000, 300_000, 30_000);
 
     /** Estimates only the loss. The prober has already adapted its timeouts to the path. */
-    private final PathEstimator path = new PathEstimator();
+    private final PathRttLossEstimator path = new PathRttLossEstimator();
 
     private @Nullable RemoteClusterProbeKind probe;
     private boolean healthy;

@@ -5,8 +5,8 @@ package io.selvedge.paths.liveness;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
-import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.IkeDaemon;
@@ -101,7 +101,7 @@ public final class StaleSaDetector {
     }
 
     /** Checks all IKE SAs of the connections that this node initiates. */
-    public void step(Plan plan, ObservedPaths observed, long now) {
+    public void step(Plan plan, IkeSaAndRouteSnapshot observed, long now) {
         var seen = new HashSet<SaKey>();
         ikeProbeTargets.clear();
         unresponsive.clear();

@@ -5,7 +5,7 @@ package io.selvedge.paths.nat;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.IkeEndpoint;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.plan.PeerPlan;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -54,7 +54,7 @@ public abstract class FallbackEndpointDetector {
      * endpoints that should be probed next to {@link #targets}.
      */
     abstract boolean needsFallback(
-            PeerPlan peer, ObservedPaths observed, Set<IpAddress> unresponsive, long now);
+            PeerPlan peer, IkeSaAndRouteSnapshot observed, Set<IpAddress> unresponsive, long now);
 
     /**
      * Returns the connectors that need the fallback from now on.
@@ -63,7 +63,7 @@ public abstract class FallbackEndpointDetector {
      */
     public Set<Subject> step(
             List<PeerPlan> connectors,
-            ObservedPaths observed,
+            IkeSaAndRouteSnapshot observed,
             Set<IpAddress> unresponsive,
             long now) {
         startStep();

@@ -3,15 +3,15 @@
 package io.selvedge.paths.nat;
 
 import io.selvedge.paths.IkeEndpoint;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
-import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.sa.SaReconciler;
-import io.selvedge.plan.AlternatePaths;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.TunnelFallbackOptions;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -56,7 +56,7 @@ public final class HolePuncher {
      * @param due the time at which the responder sends its next datagram
      */
     private record Attempt(
-            AlternatePaths.HolePunchMappings punch, long since, long backoff, long due) {}
+            TunnelFallbackOptions.HolePunchMappings punch, long since, long backoff, long due) {}
 
     /**
      * Advances all hole punching attempts and returns the endpoints to which a datagram must be
@@ -66,7 +66,7 @@ public final class HolePuncher {
      */
     public SortedSet<IkeEndpoint> step(
             Plan plan,
-            ObservedPaths observed,
+            IkeSaAndRouteSnapshot observed,
             boolean relayed,
             PathQuality link,
             long now,
@@ -116,7 +116,7 @@ public final class HolePuncher {
     private static Attempt backOffIfExpired(
             PeerPlan peer,
             Attempt attempt,
-            ObservedPaths observed,
+            IkeSaAndRouteSnapshot observed,
             PathQuality link,
             long now,
             List<PathAction> actions) {

@@ -5,8 +5,8 @@ package io.selvedge.paths.nat;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NatMapping;
 import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
-import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.StunResult;
@@ -77,14 +77,15 @@ public final class NatDiscovery {
      */
     public SortedSet<IpAddress> step(
             Plan plan,
-            ObservedPaths observed,
+            IkeSaAndRouteSnapshot observed,
             Set<IpAddress> unresponsive,
             PathQuality link,
             long now) {
         boolean needs =
                 plan.peers().values().stream()
                         .anyMatch(peer ->
-                                (peer.kind() == PeerPlan.Kind.COMMUNITY || peer.isRemoteEdge())
+                                (peer.kind() == PeerPlan.PeeringReason.COMMUNITY
+                                                || peer.isRemoteEdge())
                                         && (peer.connection() == null
                                                 || peer.alternates().punch() != null));
         if (needs && !needed) {
@@ -131,7 +132,7 @@ public final class NatDiscovery {
     }
 
     private static SortedSet<IpAddress> stunServers(
-            Plan plan, ObservedPaths observed, Set<IpAddress> unresponsive) {
+            Plan plan, IkeSaAndRouteSnapshot observed, Set<IpAddress> unresponsive) {
         return plan.peers().values().stream()
                 .filter(peer -> hasPublicResponder(peer) && !unresponsive.contains(peer.address()))
                 .sorted(Comparator.comparing(PeerPlan::daemon))
@@ -149,7 +150,7 @@ public final class NatDiscovery {
      * Returns the peers that may send STUN requests to this node, as a map from each peer's source
      * address to the local address that serves it.
      */
-    public static Map<IpAddress, IpAddress> stunClients(Plan plan, ObservedPaths observed) {
+    public static Map<IpAddress, IpAddress> stunClients(Plan plan, IkeSaAndRouteSnapshot observed) {
         var stunClients = new HashMap<IpAddress, IpAddress>();
         for (var peer : plan.peers().values()) {
             var connection = peer.connection();

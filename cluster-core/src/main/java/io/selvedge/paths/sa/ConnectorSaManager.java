@@ -3,8 +3,8 @@
 package io.selvedge.paths.sa;
 
 import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
-import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.liveness.ProbeReplyLog;
@@ -57,7 +57,8 @@ public final class ConnectorSaManager {
         transits = new TransitSaManager(probes);
     }
 
-    public void step(Plan plan, ObservedPaths observed, long now, List<PathAction> actions) {
+    public void step(
+            Plan plan, IkeSaAndRouteSnapshot observed, long now, List<PathAction> actions) {
         var otherConnectors = new ArrayList<PeerPlan>();
         var next = new HashMap<Long, SaActivity>();
         for (var peer : plan.peers().values()) {
@@ -110,7 +111,8 @@ public final class ConnectorSaManager {
      * oldSa}. This detects a reconnected node early, before the node has added a CHILD_SA for
      * relayed traffic or its failover record has arrived.
      */
-    private static boolean isSuperseded(IkeSa oldSa, PeerPlan peer, ObservedPaths observed) {
+    private static boolean isSuperseded(
+            IkeSa oldSa, PeerPlan peer, IkeSaAndRouteSnapshot observed) {
         return PeerIkeSas.with(peer, observed)
                 .all()
                 .anyMatch(each ->

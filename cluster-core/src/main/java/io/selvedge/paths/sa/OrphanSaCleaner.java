@@ -3,8 +3,8 @@
 package io.selvedge.paths.sa;
 
 import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
-import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.liveness.StaleSaDetector.SaKey;
@@ -46,7 +46,7 @@ public final class OrphanSaCleaner {
      */
     record Context(
             IkeDaemon daemon,
-            ObservedPaths observed,
+            IkeSaAndRouteSnapshot observed,
             Map<String, PeerPlan> plannedPeers,
             Predicate<PeerPlan> replaced,
             long now) {}
@@ -140,7 +140,7 @@ public final class OrphanSaCleaner {
      * their traffic. This happens when a plan change is reverted immediately. The planned SAs must
      * be initiated again to become the newest, and only then can the unplanned SA be deleted.
      */
-    static List<IkeSa> shadowed(PeerPlan peer, ObservedPaths observed) {
+    static List<IkeSa> shadowed(PeerPlan peer, IkeSaAndRouteSnapshot observed) {
         var connection = Objects.requireNonNull(peer.connection());
         var tunnels = PeerIkeSas.with(peer, observed);
         boolean areShadowed =

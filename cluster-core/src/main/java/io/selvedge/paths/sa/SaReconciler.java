@@ -3,8 +3,8 @@
 package io.selvedge.paths.sa;
 
 import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
-import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathAction.Initiate;
 import io.selvedge.paths.PathAction.Terminate;
@@ -95,7 +95,7 @@ public final class SaReconciler {
      */
     public List<PathAction> step(
             Plan plan,
-            ObservedPaths observed,
+            IkeSaAndRouteSnapshot observed,
             Predicate<PeerPlan> replaced,
             Predicate<PeerPlan> backingOff,
             long now) {
@@ -144,7 +144,7 @@ public final class SaReconciler {
      * them. {@link RemoteClusterSaManager} handles the SAs with planned remote connectors.
      */
     private void deleteUnplanned(
-            ObservedPaths observed,
+            IkeSaAndRouteSnapshot observed,
             Map<String, PeerPlan> planned,
             Set<String> remoteConnectors,
             Predicate<PeerPlan> replaced,
@@ -178,7 +178,7 @@ public final class SaReconciler {
     }
 
     private static void deleteOverBudget(
-            PeerPlan peer, ObservedPaths observed, List<PathAction> actions) {
+            PeerPlan peer, IkeSaAndRouteSnapshot observed, List<PathAction> actions) {
         for (var each : observed.with(peer)) {
             if (peer.alternates().barred().contains(each.localAddress())) {
                 actions.add(
@@ -188,7 +188,7 @@ public final class SaReconciler {
     }
 
     private static void deleteShadowed(
-            PeerPlan peer, ObservedPaths observed, List<PathAction> actions) {
+            PeerPlan peer, IkeSaAndRouteSnapshot observed, List<PathAction> actions) {
         for (var shadowed : OrphanSaCleaner.shadowed(peer, observed)) {
             actions.add(
                     terminate(peer.daemon(), shadowed, "shadowed by an IKE SA from another plan"));

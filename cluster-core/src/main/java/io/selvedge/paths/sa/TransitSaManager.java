@@ -3,8 +3,8 @@
 package io.selvedge.paths.sa;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
-import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.liveness.ProbeReplyLog;
@@ -80,7 +80,7 @@ public final class TransitSaManager {
     }
 
     /** Records which of the peers currently have a CHILD_SA for relayed (transit) traffic. */
-    public void observe(List<PeerPlan> peers, Plan plan, ObservedPaths observed, long now) {
+    public void observe(List<PeerPlan> peers, Plan plan, IkeSaAndRouteSnapshot observed, long now) {
         long highest = 0;
         for (var peer : peers) {
             long childId = PeerIkeSas.with(peer, observed).newestTransitId(plan.ownAddress());
@@ -138,7 +138,7 @@ public final class TransitSaManager {
      */
     public void createMissing(
             List<PeerPlan> peers,
-            ObservedPaths observed,
+            IkeSaAndRouteSnapshot observed,
             Predicate<PeerPlan> eligible,
             long now,
             List<PathAction> actions) {

@@ -5,11 +5,11 @@ package io.selvedge.paths.select;
 import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.FlapDampingPolicy;
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.liveness.BlackholeDetector;
-import io.selvedge.paths.liveness.ConnectorMonitor;
+import io.selvedge.paths.liveness.ConnectorFailureDetector;
 import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.sa.SaReconciler;
 import io.selvedge.paths.sa.TransitSaManager;
@@ -57,7 +57,7 @@ final class ConnectorFailover {
      */
     static final long STARTUP_GRACE_MILLIS = 3_000;
 
-    private final ConnectorMonitor monitor = new ConnectorMonitor();
+    private final ConnectorFailureDetector monitor = new ConnectorFailureDetector();
     private final BlackholeDetector blackholes = new BlackholeDetector();
     private final TransitSaManager transits;
     private final Map<String, ConnectorStatus> statuses = new HashMap<>();
@@ -100,7 +100,7 @@ final class ConnectorFailover {
     void step(
             List<PeerPlan> connectors,
             Plan plan,
-            ObservedPaths observed,
+            IkeSaAndRouteSnapshot observed,
             long now,
             List<PathAction> actions) {
         transits.observe(connectors, plan, observed, now);

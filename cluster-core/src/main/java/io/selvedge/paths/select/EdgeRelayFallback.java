@@ -3,7 +3,7 @@
 package io.selvedge.paths.select;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.liveness.ProbeReplyLog;
@@ -58,7 +58,7 @@ final class EdgeRelayFallback {
      */
     void step(
             Plan plan,
-            ObservedPaths observed,
+            IkeSaAndRouteSnapshot observed,
             Set<String> healthyPeers,
             long now,
             List<PathAction> actions) {
@@ -83,7 +83,7 @@ final class EdgeRelayFallback {
      */
     @Nullable PeerPlan takeOver(
             Plan plan,
-            ObservedPaths observed,
+            IkeSaAndRouteSnapshot observed,
             Predicate<PeerPlan> notStalled,
             long now,
             List<PathAction> actions) {

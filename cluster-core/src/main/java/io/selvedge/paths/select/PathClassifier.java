@@ -3,8 +3,8 @@
 package io.selvedge.paths.select;
 
 import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
-import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.PeerPath.PathType;
@@ -23,7 +23,7 @@ final class PathClassifier {
 
     static PeerPath of(
             PeerPlan peer,
-            ObservedPaths observed,
+            IkeSaAndRouteSnapshot observed,
             boolean directHealthy,
             @Nullable PeerPlan relay,
             long now) {
@@ -51,7 +51,7 @@ final class PathClassifier {
                 details);
     }
 
-    private static boolean usesTcp(PeerPlan nextHop, ObservedPaths observed) {
+    private static boolean usesTcp(PeerPlan nextHop, IkeSaAndRouteSnapshot observed) {
         return nextHop.daemon() == IkeDaemon.RELAY
                 && PeerIkeSas.with(nextHop, observed).current().stream()
                         .anyMatch(each ->

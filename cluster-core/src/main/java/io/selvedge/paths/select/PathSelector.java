@@ -6,9 +6,9 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
 import io.selvedge.paths.NatTraversalActions;
-import io.selvedge.paths.ObservedPaths;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathDecision;
 import io.selvedge.paths.PathQuality;
@@ -20,9 +20,9 @@ import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.liveness.ProbeTargetSelector;
 import io.selvedge.paths.liveness.StaleSaDetector;
 import io.selvedge.paths.nat.HolePuncher;
-import io.selvedge.paths.nat.IkeWorkerFallback;
+import io.selvedge.paths.nat.IkeWorkerFailureDetector;
 import io.selvedge.paths.nat.NatDiscovery;
-import io.selvedge.paths.nat.TcpFallback;
+import io.selvedge.paths.nat.TcpFallbackDetector;
 import io.selvedge.paths.sa.SaReconciler;
 import io.selvedge.paths.select.PathStateMachine.State;
 import io.selvedge.plan.IpResource;
@@ -72,8 +72,8 @@ public final class PathSelector {
     private final EdgeRelayFallback edgeRelays;
     private final NatDiscovery natDiscovery = new NatDiscovery();
     private final HolePuncher holePuncher = new HolePuncher();
-    private final TcpFallback tcpFallback = new TcpFallback();
-    private final IkeWorkerFallback workerFallback = new IkeWorkerFallback();
+    private final TcpFallbackDetector tcpFallback = new TcpFallbackDetector();
+    private final IkeWorkerFailureDetector workerFallback = new IkeWorkerFailureDetector();
     private final SaReconciler tunnels;
     private final Map<String, PathStateMachine> machines = new HashMap<>();
 
@@ -103,7 +103,7 @@ public final class PathSelector {
     /**
      * Computes the routes and actions that are needed now, given the plan and the observed state.
      */
-    public PathDecision step(Plan plan, ObservedPaths observed, long now) {
+    public PathDecision step(Plan plan, IkeSaAndRouteSnapshot observed, long now) {
         var actions = new ArrayList<PathAction>();
         staleSas.step(plan, observed, now);
         var unresponsive = staleSas.unresponsivePeers();
@@ -175,7 +175,7 @@ public final class PathSelector {
 
     private SortedMap<String, PlannedResource<IpResource>> routes(
             Plan plan,
-            ObservedPaths observed,
+            IkeSaAndRouteSnapshot observed,
             long now,
             Map<String, String> abandoned,
             Set<String> healthyPeers) {
@@ -222,7 +222,7 @@ public final class PathSelector {
     private static Map<String, PeerPlan> relayByEdge(
             @Nullable PeerPlan edge,
             Plan plan,
-            ObservedPaths observed,
+            IkeSaAndRouteSnapshot observed,
             Map<String, PlannedResource<IpResource>> routes) {
         var relayed = new HashMap<String, PeerPlan>();
         for (var peer : plan.peers().values()) {
@@ -252,7 +252,7 @@ public final class PathSelector {
      * packets that this node cannot decrypt yet. The caller therefore omits the probe routes, so
      * that the peer's probes fail and the peer stays on the relay.
      */
-    private boolean hasPendingOrphanSa(PeerPlan peer, ObservedPaths observed) {
+    private boolean hasPendingOrphanSa(PeerPlan peer, IkeSaAndRouteSnapshot observed) {
         var planned = peer.connection();
         return peer.daemon() == IkeDaemon.DIRECT
                 && planned != null
@@ -387,7 +387,7 @@ public final class PathSelector {
     private List<Route> directRoutes(
             Plan plan,
             PeerPlan peer,
-            ObservedPaths observed,
+            IkeSaAndRouteSnapshot observed,
             long now,
             Map<String, String> abandoned) {
         var before = routesTo(peer).stream().filter(observed::isInstalled).toList();
@@ -448,7 +448,7 @@ public final class PathSelector {
      * Returns whether the planned IKE SA with a peer has taken over, so that SAs from earlier plans
      * are no longer needed.
      */
-    private boolean isReplaced(PeerPlan peer, ObservedPaths observed, long now) {
+    private boolean isReplaced(PeerPlan peer, IkeSaAndRouteSnapshot observed, long now) {
         var tunnels = PeerIkeSas.with(peer, observed);
         var connection = Objects.requireNonNull(peer.connection());
         if (peer.daemon() == IkeDaemon.DIRECT) {
@@ -487,7 +487,7 @@ public final class PathSelector {
 
     private void updatePaths(
             Plan plan,
-            ObservedPaths observed,
+            IkeSaAndRouteSnapshot observed,
             Set<String> healthyPeers,
             Map<String, PeerPlan> byEdge,
             long now) {

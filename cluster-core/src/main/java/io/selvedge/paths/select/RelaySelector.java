@@ -4,7 +4,7 @@ package io.selvedge.paths.select;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.liveness.ProbeReplyLog;
@@ -46,7 +46,7 @@ final class RelaySelector {
      */
     void step(
             Plan plan,
-            ObservedPaths observed,
+            IkeSaAndRouteSnapshot observed,
             Set<IpAddress> unresponsive,
             long now,
             List<PathAction> actions) {
@@ -84,7 +84,7 @@ final class RelaySelector {
      * packet arrives from the connector. Absence from {@code unresponsive} is not enough, because a
      * deleted tunnel is absent from that set too.
      */
-    private void updateIsolated(ObservedPaths observed, Set<IpAddress> unresponsive) {
+    private void updateIsolated(IkeSaAndRouteSnapshot observed, Set<IpAddress> unresponsive) {
         var before = packetsReceived;
         packetsReceived =
                 connectors.stream()

@@ -8,7 +8,7 @@ import io.selvedge.model.RemoteClusterRoutes.Route;
 import io.selvedge.model.RemoteClusterRoutes.State;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.RemoteClusterPath;
@@ -86,7 +86,7 @@ public final class RemoteClusterPathSelector {
      */
     public RemoteClusterPathDecision step(
             Plan plan,
-            ObservedPaths observed,
+            IkeSaAndRouteSnapshot observed,
             @Nullable PeerPlan active,
             Set<IpAddress> unresponsive,
             long now,
@@ -118,7 +118,7 @@ public final class RemoteClusterPathSelector {
     /** The inputs and the growing result of one step. */
     private final class SelectionStep {
         private final Plan plan;
-        private final ObservedPaths observed;
+        private final IkeSaAndRouteSnapshot observed;
         private final Set<IpAddress> unresponsive;
         private final long now;
         private final long epochSeconds;
@@ -139,7 +139,7 @@ public final class RemoteClusterPathSelector {
 
         SelectionStep(
                 Plan plan,
-                ObservedPaths observed,
+                IkeSaAndRouteSnapshot observed,
                 Set<IpAddress> unresponsive,
                 long now,
                 long epochSeconds) {

@@ -27,18 +27,20 @@ public record EquivalentPortRange(@Nullable TransportProtocol protocol, int firs
     public static List<EquivalentPortRange> split(
             Collection<NetworkPolicy> policies, Collection<NamedPort> serverPorts) {
         var starts = new EnumMap<TransportProtocol, TreeSet<Integer>>(TransportProtocol.class);
-        var ranges = new ArrayList<NetworkPolicy.Port.Range>();
+        var ranges = new ArrayList<NetworkPolicy.Port.NumericPortRange>();
         for (var protocol : TransportProtocol.values()) {
-            ranges.add(new NetworkPolicy.Port.Range(protocol, 1, PORT_MAX));
+            ranges.add(new NetworkPolicy.Port.NumericPortRange(protocol, 1, PORT_MAX));
         }
         for (var port : serverPorts) {
-            ranges.add(new NetworkPolicy.Port.Range(port.protocol(), port.port(), port.port()));
+            ranges.add(
+                    new NetworkPolicy.Port.NumericPortRange(
+                            port.protocol(), port.port(), port.port()));
         }
         for (var policy : policies) {
             for (var rules : policy.rules().values()) {
                 for (var rule : rules) {
                     for (var port : rule.ports()) {
-                        if (port instanceof NetworkPolicy.Port.Range range) {
+                        if (port instanceof NetworkPolicy.Port.NumericPortRange range) {
                             ranges.add(range);
                         }
                     }

@@ -8,7 +8,7 @@ import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.plan.policy.PolicyConnection.End;
-import io.selvedge.plan.policy.PolicyConnection.EndRelation;
+import io.selvedge.plan.policy.PolicyConnection.ExemptionReason;
 import io.selvedge.plan.policy.PolicyResource.ChainRule;
 import io.selvedge.plan.policy.PolicyResource.ConnectionSide;
 import io.selvedge.plan.policy.PolicyResource.Match;
@@ -36,7 +36,7 @@ public record GatewayAddressSubstitutions(
     public static final GatewayAddressSubstitutions NONE =
             new GatewayAddressSubstitutions(List.of(), new TreeMap<>());
 
-    private static final Match TRANSLATED = new Match.DestinationTranslated();
+    private static final Match TRANSLATED = new Match.DnatMatch();
 
     /**
      * A port at several gateways of one IP family that leads to other servers.
@@ -56,7 +56,7 @@ public record GatewayAddressSubstitutions(
         var rules = new ArrayList<ChainRule>();
         var client = new End(pod, null);
         for (var relay : relays) {
-            var relation = relay.ownNode() ? EndRelation.TO_OWN_NODE : EndRelation.NONE;
+            var relation = relay.ownNode() ? ExemptionReason.TO_OWN_NODE : ExemptionReason.NONE;
             boolean allowed =
                     relay.servers().entrySet().stream()
                             .map(server ->
@@ -67,7 +67,7 @@ public record GatewayAddressSubstitutions(
                                             server.getValue(),
                                             relation))
                             .allMatch(evaluator::allows);
-            var port = new Match.PortRange(relay.protocol(), relay.port(), relay.port());
+            var port = new Match.PortRangeMatch(relay.protocol(), relay.port(), relay.port());
             var gateways = at(relay.gateways());
             rules.add(
                     rule(
@@ -94,7 +94,8 @@ public record GatewayAddressSubstitutions(
             boolean otherwise = allows.test(spans.getLast());
             for (var span : spans) {
                 if (span.protocol() != null && allows.test(span) != otherwise) {
-                    var ports = new Match.PortRange(span.protocol(), span.first(), span.last());
+                    var ports =
+                            new Match.PortRangeMatch(span.protocol(), span.first(), span.last());
                     rules.add(rule(!otherwise, List.of(TRANSLATED, ports, gateways)));
                 }
             }
@@ -109,7 +110,7 @@ public record GatewayAddressSubstitutions(
         for (var policy : policies) {
             for (var rule : policy.rules().getOrDefault(Direction.EGRESS, List.of())) {
                 for (var peer : rule.peers()) {
-                    if (peer instanceof NetworkPolicy.Peer.Network(var cidr, var except)) {
+                    if (peer instanceof NetworkPolicy.Peer.CidrPeer(var cidr, var except)) {
                         cidrs.add(cidr);
                         cidrs.addAll(except);
                     }
@@ -127,7 +128,7 @@ public record GatewayAddressSubstitutions(
     }
 
     private static Match at(List<IpAddress> gateways) {
-        return new Match.Cidrs(
+        return new Match.CidrListMatch(
                 ConnectionSide.SERVER, gateways.stream().map(IpAddress::asCidr).toList());
     }
 

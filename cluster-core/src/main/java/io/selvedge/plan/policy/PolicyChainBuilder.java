@@ -286,21 +286,22 @@ final class PolicyChainBuilder {
         var cidrs = new ArrayList<Cidr>();
         for (var peer : rule.peers()) {
             switch (peer) {
-                case Peer.Pods(var selector) -> {
+                case Peer.PodSelectorPeer(var selector) -> {
                     var selected = set(new PolicySetDefinition.SelectedPods(selector, required));
-                    alternatives.add(List.of(new Match.Address(side, selected, false)));
+                    alternatives.add(List.of(new Match.AddressSetMatch(side, selected, false)));
                     if (required == TriStateMatch.MAYBE
                             || (selector.namespaces().requirements().isEmpty()
                                     && selector.pods().requirements().isEmpty())) {
                         alternatives.add(unclaimedPod(side));
                     }
                 }
-                case Peer.Network(var cidr, var except) -> subtract(cidr, except, cidrs);
-                case Peer.Unsupported _ -> {}
+                case Peer.CidrPeer(var cidr, var except) -> subtract(cidr, except, cidrs);
+                case Peer.UnsupportedPeer _ -> {}
             }
         }
         if (!cidrs.isEmpty()) {
-            alternatives.add(List.of(new Match.Cidrs(side, List.copyOf(Cidr.merged(cidrs)))));
+            alternatives.add(
+                    List.of(new Match.CidrListMatch(side, List.copyOf(Cidr.merged(cidrs)))));
         }
         return alternatives;
     }
@@ -313,12 +314,12 @@ final class PolicyChainBuilder {
         }
         for (var port : rule.ports()) {
             switch (port) {
-                case Port.Range(var protocol, var first, var last) ->
-                        alternatives.add(List.of(new Match.PortRange(protocol, first, last)));
-                case Port.Named named -> {
+                case Port.NumericPortRange(var protocol, var first, var last) ->
+                        alternatives.add(List.of(new Match.PortRangeMatch(protocol, first, last)));
+                case Port.NamedContainerPort named -> {
                     boolean localOnly = direction == Direction.INGRESS;
                     var ports = set(new PolicySetDefinition.NamedPorts(named, localOnly));
-                    alternatives.add(List.of(new Match.PortSet(ports)));
+                    alternatives.add(List.of(new Match.NamedPortSetMatch(ports)));
                     if (required == TriStateMatch.MAYBE) {
                         addUnknownPorts(named, localOnly, alternatives);
                     }
@@ -329,13 +330,16 @@ final class PolicyChainBuilder {
     }
 
     /** Adds every port of a server whose named ports are unknown. */
-    private void addUnknownPorts(Port.Named named, boolean localOnly, Set<List<Match>> result) {
+    private void addUnknownPorts(
+            Port.NamedContainerPort named, boolean localOnly, Set<List<Match>> result) {
         var unknown =
-                new Match.Address(
-                        ConnectionSide.SERVER, set(PolicySetDefinition.Fixed.UNKNOWN_PORTS), false);
+                new Match.AddressSetMatch(
+                        ConnectionSide.SERVER,
+                        set(PolicySetDefinition.PolicyIndependentSet.UNKNOWN_PORTS),
+                        false);
         for (var protocol : TransportProtocol.values()) {
             if (named.protocol() == null || named.protocol() == protocol) {
-                Match anyPort = new Match.PortRange(protocol, 0, 65_535);
+                Match anyPort = new Match.PortRangeMatch(protocol, 0, 65_535);
                 result.add(List.of(anyPort, unknown));
                 if (!localOnly) {
                     var unclaimed = unclaimedPod(ConnectionSide.SERVER).stream();
@@ -347,8 +351,10 @@ final class PolicyChainBuilder {
 
     private List<Match> unclaimedPod(ConnectionSide side) {
         return List.of(
-                new Match.CidrSet(side, set(PolicySetDefinition.Fixed.POD_CIDRS)),
-                new Match.Address(side, set(PolicySetDefinition.Fixed.CLAIMED), true));
+                new Match.CidrSetMatch(
+                        side, set(PolicySetDefinition.PolicyIndependentSet.POD_CIDRS)),
+                new Match.AddressSetMatch(
+                        side, set(PolicySetDefinition.PolicyIndependentSet.CLAIMED), true));
     }
 
     /** Adds disjoint CIDRs that cover the addresses of a CIDR outside the exceptions. */
@@ -397,10 +403,10 @@ final class PolicyChainBuilder {
         for (var rule : chain.rules()) {
             for (var match : rule.matches()) {
                 switch (match) {
-                    case Match.Address address -> reference(address.set(), sign);
-                    case Match.CidrSet cidrs -> reference(cidrs.set(), sign);
-                    case Match.PortSet ports -> reference(ports.set(), sign);
-                    case Match.Cidrs _, Match.PortRange _, Match.DestinationTranslated _ -> {}
+                    case Match.AddressSetMatch address -> reference(address.set(), sign);
+                    case Match.CidrSetMatch cidrs -> reference(cidrs.set(), sign);
+                    case Match.NamedPortSetMatch ports -> reference(ports.set(), sign);
+                    case Match.CidrListMatch _, Match.PortRangeMatch _, Match.DnatMatch _ -> {}
                 }
             }
             switch (rule.verdict()) {

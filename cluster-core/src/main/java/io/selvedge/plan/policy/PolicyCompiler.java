@@ -12,8 +12,8 @@ import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
 import io.selvedge.plan.policy.PolicyResource.Chain;
 import io.selvedge.plan.policy.PolicyResource.CidrElement;
 import io.selvedge.plan.policy.PolicyResource.Hook;
-import io.selvedge.plan.policy.PolicyResource.PodChain;
-import io.selvedge.plan.policy.PolicyResource.PortElement;
+import io.selvedge.plan.policy.PolicyResource.NamedPortSetElement;
+import io.selvedge.plan.policy.PolicyResource.PodChainBinding;
 import io.selvedge.replication.policy.BucketedMap;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * snapshot there are no resources, so no port is open. Not thread-safe.
  */
 public final class PolicyCompiler {
-    private final PodResolver resolver = new PodResolver();
+    private final PodByAddressResolver resolver = new PodByAddressResolver();
     private final PolicyChainBuilder chains = new PolicyChainBuilder(new ChangeRecorder());
 
     /** The known pods by namespace. The key is "" if the namespace is unknown. */
@@ -48,15 +48,15 @@ public final class PolicyCompiler {
     private final PodLabelIndex podsByLabel = new PodLabelIndex();
     private final SelectorIndex<PolicySetDefinition> sets = new SelectorIndex<>();
     private final SelectorIndex<NetworkPolicy> policiesBySubject = new SelectorIndex<>();
-    private final Map<IpAddress, AddressAssignment> assignments = new HashMap<>();
+    private final Map<IpAddress, PodAddressChainBinding> assignments = new HashMap<>();
 
     /** The net change of the current update: +1 for an added resource, -1 for a removed one. */
     private Map<PolicyResource, Integer> delta = new LinkedHashMap<>();
 
     private Map<String, NetworkPolicy> policies = Map.of();
     private PodMatcher matcher = new PodMatcher(Map.of(), false);
-    private PodResolver.PodNetworks networks = PodResolver.PodNetworks.NONE;
-    private Map<IpAddress, PodResolver.LocalPod> localPods = Map.of();
+    private PodByAddressResolver.PodNetworks networks = PodByAddressResolver.PodNetworks.NONE;
+    private Map<IpAddress, PodByAddressResolver.LocalPod> localPods = Map.of();
     private GatewayAddressSubstitutions substitutions = GatewayAddressSubstitutions.NONE;
     private boolean hasSnapshot;
 
@@ -68,10 +68,10 @@ public final class PolicyCompiler {
     private record SharedPodChains(String id, Map<Hook, String> chains) {}
 
     /** The class of a local address, with its chain assignments followed by its open port. */
-    private record AddressAssignment(String classId, List<PolicyResource> resources) {}
+    private record PodAddressChainBinding(String classId, List<PolicyResource> resources) {}
 
     /** Applies a new state, and returns the change from the previous state's resources. */
-    public PolicyChange update(PolicyInputs inputs) {
+    public CompiledPolicyDelta update(PolicyInputs inputs) {
         var snapshot = inputs.policies().snapshot();
         var previousPods = resolver.update(inputs);
         var stale = new TreeSet<IpAddress>();
@@ -96,7 +96,7 @@ public final class PolicyCompiler {
         var added = new ArrayList<PolicyResource>();
         delta.forEach((resource, sign) -> (sign < 0 ? removed : added).add(resource));
         delta = new LinkedHashMap<>();
-        return new PolicyChange(removed, added);
+        return new CompiledPolicyDelta(removed, added);
     }
 
     /** Returns all resources of the latest state. The list is computed on each call. */
@@ -110,7 +110,7 @@ public final class PolicyCompiler {
     /** Returns whether a policy restricts the local pod that has this address. */
     public boolean isFiltered(IpAddress address) {
         var assignment = assignments.get(address);
-        return assignment != null && assignment.resources().getFirst() instanceof PodChain;
+        return assignment != null && assignment.resources().getFirst() instanceof PodChainBinding;
     }
 
     private void updateNetworks() {
@@ -123,7 +123,7 @@ public final class PolicyCompiler {
 
     private void recordNetworkSets(int sign) {
         sets.forEach((name, set) -> {
-            if (set instanceof PolicySetDefinition.Fixed) {
+            if (set instanceof PolicySetDefinition.PolicyIndependentSet) {
                 allElements(name, set, element -> record(element, sign));
             }
         });
@@ -285,9 +285,11 @@ public final class PolicyCompiler {
         if (local != null && podClass != null) {
             var resources = new ArrayList<PolicyResource>();
             podClass.chains()
-                    .forEach((hook, chain) -> resources.add(new PodChain(address, hook, chain)));
+                    .forEach((hook, chain) ->
+                            resources.add(new PodChainBinding(address, hook, chain)));
             resources.add(new AllowedBridgePort(local.hostInterface(), address, local.mac()));
-            assignments.put(address, new AddressAssignment(podClass.id(), List.copyOf(resources)));
+            assignments.put(
+                    address, new PodAddressChainBinding(podClass.id(), List.copyOf(resources)));
             recordAssignments(resources, 1);
         }
     }
@@ -335,7 +337,7 @@ public final class PolicyCompiler {
     private void recordAssignments(List<PolicyResource> resources, int sign) {
         for (var resource : resources) {
             record(resource, sign);
-            if (resource instanceof PodChain assignment) {
+            if (resource instanceof PodChainBinding assignment) {
                 chains.reference(assignment.chain(), sign);
             }
         }
@@ -356,11 +358,11 @@ public final class PolicyCompiler {
     }
 
     private void allElements(String name, PolicySetDefinition set, Consumer<PolicyResource> out) {
-        if (set == PolicySetDefinition.Fixed.POD_CIDRS) {
+        if (set == PolicySetDefinition.PolicyIndependentSet.POD_CIDRS) {
             networks.cidrs().forEach(cidr -> out.accept(new CidrElement(name, cidr)));
             return;
         }
-        if (set == PolicySetDefinition.Fixed.CLAIMED) {
+        if (set == PolicySetDefinition.PolicyIndependentSet.CLAIMED) {
             networks.nodeAddresses().forEach(each -> out.accept(new AddressElement(name, each)));
         }
         var only = PodMatcher.onlyNamespace(set.selector());
@@ -398,7 +400,9 @@ public final class PolicyCompiler {
                     if (port.name().equals(named.name())
                             && (named.protocol() == null || named.protocol() == port.protocol())
                             && ports.indexOf(port) == i) {
-                        out.accept(new PortElement(name, address, port.protocol(), port.port()));
+                        out.accept(
+                                new NamedPortSetElement(
+                                        name, address, port.protocol(), port.port()));
                     }
                 }
             }
@@ -407,10 +411,10 @@ public final class PolicyCompiler {
         boolean member;
         if (set instanceof PolicySetDefinition.SelectedPods(var selector, var required)) {
             member = labels.match(selector, pod).compareTo(required) >= 0;
-        } else if (set == PolicySetDefinition.Fixed.CLAIMED) {
+        } else if (set == PolicySetDefinition.PolicyIndependentSet.CLAIMED) {
             member = networks.contains(address) && !networks.nodeAddresses().contains(address);
         } else {
-            member = set == PolicySetDefinition.Fixed.UNKNOWN_PORTS && ports == null;
+            member = set == PolicySetDefinition.PolicyIndependentSet.UNKNOWN_PORTS && ports == null;
         }
         if (member) {
             out.accept(new AddressElement(name, address));

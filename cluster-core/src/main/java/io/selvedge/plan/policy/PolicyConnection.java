@@ -17,11 +17,11 @@ public record PolicyConnection(
         End server,
         @Nullable TransportProtocol protocol,
         int port,
-        EndRelation relation) {
+        ExemptionReason relation) {
     /** Creates a connection between ends that have no special relation. */
     public PolicyConnection(
             End client, End server, @Nullable TransportProtocol protocol, int port) {
-        this(client, server, protocol, port, EndRelation.NONE);
+        this(client, server, protocol, port, ExemptionReason.NONE);
     }
 
     /**
@@ -34,7 +34,7 @@ public record PolicyConnection(
     public record End(@Nullable PolicyPodAttributes pod, @Nullable IpAddress address) {}
 
     /** A relation between the two ends that exempts a connection from some or all policies. */
-    public enum EndRelation {
+    public enum ExemptionReason {
         NONE,
         /** The pod connects to itself, directly or through a Service. */
         SAME_POD,

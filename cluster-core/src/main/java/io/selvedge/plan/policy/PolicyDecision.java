@@ -19,7 +19,7 @@ public sealed interface PolicyDecision {
     }
 
     /** The connection is allowed because of the relation between its ends. */
-    record Exempt(PolicyConnection.EndRelation relation) implements PolicyDecision {
+    record Exempt(PolicyConnection.ExemptionReason relation) implements PolicyDecision {
         @Override
         public boolean allowed() {
             return true;

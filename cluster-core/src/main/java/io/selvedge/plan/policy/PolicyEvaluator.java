@@ -55,8 +55,8 @@ public final class PolicyEvaluator {
     /** Returns the verdict for the client's egress or for the server's ingress. */
     public PolicyDecision evaluate(PolicyConnection connection, Direction direction) {
         var relation = connection.relation();
-        if (relation == PolicyConnection.EndRelation.SAME_POD
-                || relation == PolicyConnection.EndRelation.FROM_OWN_NODE) {
+        if (relation == PolicyConnection.ExemptionReason.SAME_POD
+                || relation == PolicyConnection.ExemptionReason.FROM_OWN_NODE) {
             return new PolicyDecision.Exempt(relation);
         }
         var pod = (direction == Direction.EGRESS ? connection.client() : connection.server()).pod();
@@ -127,7 +127,7 @@ public final class PolicyEvaluator {
         for (var policy : isolating) {
             isolated = isolated.or(matcher.match(policy.subject(), pod));
         }
-        if (connection.relation() == PolicyConnection.EndRelation.TO_OWN_NODE) {
+        if (connection.relation() == PolicyConnection.ExemptionReason.TO_OWN_NODE) {
             return isolated == TriStateMatch.YES
                     ? new PolicyDecision.Exempt(connection.relation())
                     : null;
@@ -152,7 +152,7 @@ public final class PolicyEvaluator {
     /** Returns whether a rule fails closed because it denies or passes an unsupported peer. */
     static boolean deniesAll(Rule rule) {
         return rule.action() != Action.ACCEPT
-                && rule.peers().stream().anyMatch(Peer.Unsupported.class::isInstance);
+                && rule.peers().stream().anyMatch(Peer.UnsupportedPeer.class::isInstance);
     }
 
     private TriStateMatch match(Rule rule, PolicyConnection connection, Direction direction) {
@@ -172,16 +172,16 @@ public final class PolicyEvaluator {
         var pod = end.pod();
         var address = end.address();
         return switch (peer) {
-            case Peer.Pods(var selector) ->
+            case Peer.PodSelectorPeer(var selector) ->
                     pod == null ? TriStateMatch.NO : matcher.match(selector, pod);
-            case Peer.Network(var cidr, var except) ->
+            case Peer.CidrPeer(var cidr, var except) ->
                     TriStateMatch.of(
                             address == null
                                     ? cidr.length() == 0 && except.isEmpty()
                                     : cidr.contains(address)
                                             && except.stream()
                                                     .noneMatch(each -> each.contains(address)));
-            case Peer.Unsupported _ -> TriStateMatch.NO;
+            case Peer.UnsupportedPeer _ -> TriStateMatch.NO;
         };
     }
 
@@ -189,12 +189,12 @@ public final class PolicyEvaluator {
         var protocol = connection.protocol();
         int number = connection.port();
         return switch (port) {
-            case Port.Range range ->
+            case Port.NumericPortRange range ->
                     TriStateMatch.of(
                             range.protocol() == protocol
                                     && range.first() <= number
                                     && number <= range.last());
-            case Port.Named named -> {
+            case Port.NamedContainerPort named -> {
                 var server = connection.server().pod();
                 if (server == null
                         || protocol == null

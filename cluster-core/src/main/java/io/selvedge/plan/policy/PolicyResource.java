@@ -28,7 +28,7 @@ public sealed interface PolicyResource {
             implements PolicyResource {}
 
     /** Assigns a chain to the connections of a local pod address. */
-    record PodChain(IpAddress address, Hook hook, String chain) implements PolicyResource {}
+    record PodChainBinding(IpAddress address, Hook hook, String chain) implements PolicyResource {}
 
     /** A list of rules, of which the first that matches decides. */
     record Chain(String name, List<ChainRule> rules) implements PolicyResource {
@@ -44,7 +44,7 @@ public sealed interface PolicyResource {
     record CidrElement(String set, Cidr cidr) implements PolicyResource {}
 
     /** An element of a set of server addresses with a port, which implements a named port. */
-    record PortElement(String set, IpAddress address, TransportProtocol protocol, int port)
+    record NamedPortSetElement(String set, IpAddress address, TransportProtocol protocol, int port)
             implements PolicyResource {}
 
     /** The connections of a pod to which a chain applies. */
@@ -73,22 +73,24 @@ public sealed interface PolicyResource {
     /** A condition on a connection. */
     sealed interface Match {
         /** Tests whether an address is, or is not, an {@link AddressElement} of a set. */
-        record Address(ConnectionSide side, String set, boolean negated) implements Match {}
+        record AddressSetMatch(ConnectionSide side, String set, boolean negated) implements Match {}
 
         /** Tests whether an address is in a {@link CidrElement} of a set. */
-        record CidrSet(ConnectionSide side, String set) implements Match {}
+        record CidrSetMatch(ConnectionSide side, String set) implements Match {}
 
         /** Tests whether an address is in one of several CIDRs, which do not overlap. */
-        record Cidrs(ConnectionSide side, List<Cidr> cidrs) implements Match {}
+        record CidrListMatch(ConnectionSide side, List<Cidr> cidrs) implements Match {}
 
         /** Tests whether this node has translated the destination of the connection. */
-        record DestinationTranslated() implements Match {}
+        record DnatMatch() implements Match {}
 
         /** Tests the protocol and the server's port, from first to last inclusive. */
-        record PortRange(TransportProtocol protocol, int first, int last) implements Match {}
+        record PortRangeMatch(TransportProtocol protocol, int first, int last) implements Match {}
 
-        /** Tests whether the server's address and port are a {@link PortElement} of a set. */
-        record PortSet(String set) implements Match {}
+        /**
+         * Tests whether the server's address and port are a {@link NamedPortSetElement} of a set.
+         */
+        record NamedPortSetMatch(String set) implements Match {}
     }
 
     /** The result of a matching rule. */

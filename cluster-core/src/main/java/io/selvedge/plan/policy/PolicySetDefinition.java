@@ -21,10 +21,11 @@ sealed interface PolicySetDefinition {
             implements PolicySetDefinition {}
 
     /** The addresses and numbers of a named port, on local pods only or on all known pods. */
-    record NamedPorts(Port.Named port, boolean localOnly) implements PolicySetDefinition {}
+    record NamedPorts(Port.NamedContainerPort port, boolean localOnly)
+            implements PolicySetDefinition {}
 
     /** A set that does not depend on any policy. */
-    enum Fixed implements PolicySetDefinition {
+    enum PolicyIndependentSet implements PolicySetDefinition {
         /** The pod CIDRs of the nodes whose pods Selvedge attaches. */
         POD_CIDRS,
         /** The addresses in those CIDRs that belong to a node or that a pod claims. */
@@ -53,7 +54,7 @@ sealed interface PolicySetDefinition {
                     uniqueName(
                             localOnly ? "localports" : "ports",
                             List.of(port.name(), String.valueOf(port.protocol())));
-            case Fixed fixed -> fixed.name().toLowerCase(Locale.ROOT);
+            case PolicyIndependentSet fixed -> fixed.name().toLowerCase(Locale.ROOT);
         };
     }
 

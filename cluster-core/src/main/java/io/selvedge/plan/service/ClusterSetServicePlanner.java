@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
-import io.selvedge.model.ClusterSetExport;
+import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.TopologyLevel;
 import io.selvedge.replication.service.ClusterSetService;
@@ -47,7 +47,7 @@ public final class ClusterSetServicePlanner {
         List<TopologyLevel> nearness =
                 switch (service.trafficDistribution()) {
                     case "" -> List.of();
-                    case ClusterSetExport.PREFER_SAME_NODE ->
+                    case ServiceExportSettings.PREFER_SAME_NODE ->
                             List.of(TopologyLevel.NODE, TopologyLevel.ZONE, TopologyLevel.ALL);
                     default -> List.of(TopologyLevel.ZONE, TopologyLevel.ALL);
                 };

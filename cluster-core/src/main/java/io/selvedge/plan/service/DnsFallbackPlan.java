@@ -134,7 +134,7 @@ public record DnsFallbackPlan(
 
     private static boolean isSitePeer(ServiceDnsSnapshot facts, NodeGrant own, PeerPlan peer) {
         var other = grant(facts, peer.peer());
-        return peer.kind() == PeerPlan.Kind.COMMUNITY
+        return peer.kind() == PeerPlan.PeeringReason.COMMUNITY
                 && other != null
                 && other.isEdge()
                 && Objects.equals(own.site(), other.site());

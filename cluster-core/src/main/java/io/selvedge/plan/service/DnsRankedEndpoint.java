@@ -44,7 +44,7 @@ public record DnsRankedEndpoint(
             EndpointCandidate candidate,
             ServiceSpec spec,
             boolean nearest,
-            EndpointLocality locality) {
+            EndpointReachabilityView locality) {
         var pod = candidate.pod();
         var steps =
                 !spec.options().topologyLevels().isEmpty()
@@ -78,7 +78,7 @@ public record DnsRankedEndpoint(
     }
 
     private static Verdict verdict(
-            EndpointCandidate candidate, ServiceSpec spec, EndpointLocality locality) {
+            EndpointCandidate candidate, ServiceSpec spec, EndpointReachabilityView locality) {
         var condition = candidate.pod().attributes().condition();
         if (candidate.isGone()) {
             return Verdict.STALE;
@@ -87,7 +87,7 @@ public record DnsRankedEndpoint(
             return condition == EndpointCondition.DRAINING ? Verdict.DRAINING : Verdict.UNREADY;
         }
         var route = locality.route(candidate);
-        return route.reach() == EndpointLocality.Reachability.NONE
+        return route.reach() == EndpointReachabilityView.Reachability.NONE
                 ? Verdict.NOT_ALLOWED
                 : switch (route.link().state()) {
                     case STABLE -> Verdict.CHOSEN;

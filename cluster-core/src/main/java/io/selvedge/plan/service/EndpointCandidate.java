@@ -67,7 +67,7 @@ public record EndpointCandidate(
     static List<EndpointCandidate> of(
             ServiceSpec spec,
             Map<Subject, List<LocalServicePods.Entry>> claims,
-            EndpointLocality locality) {
+            EndpointReachabilityView locality) {
         var all = new ArrayList<EndpointCandidate>();
         for (var pod : spec.pods()) {
             var reported =
@@ -106,7 +106,7 @@ public record EndpointCandidate(
      * CIDRs, so it reports a failed host-network pod under its gateway address.
      */
     private static boolean matches(
-            ServiceSpec.Pod pod, LocalServicePods.Entry entry, EndpointLocality locality) {
+            ServiceSpec.Pod pod, LocalServicePods.Entry entry, EndpointReachabilityView locality) {
         return pod.name().equals(entry.pod())
                 && (pod.address() == null
                         || pod.address().equals(entry.address())
@@ -119,7 +119,7 @@ public record EndpointCandidate(
      * as not ready only because its Node is Unknown remains in use while the node can be reached.
      */
     private static EndpointCandidate listed(
-            ServiceSpec.Pod pod, IpAddress address, EndpointLocality locality) {
+            ServiceSpec.Pod pod, IpAddress address, EndpointReachabilityView locality) {
         var attributes = pod.attributes();
         if (!attributes.unreadyByOutage() || !locality.mayBeRunning(pod.node(), address)) {
             return new EndpointCandidate(pod, address, null, false);
@@ -137,7 +137,7 @@ public record EndpointCandidate(
     }
 
     private static EndpointCandidate corrected(
-            ServiceSpec.Pod pod, LocalServicePods.Entry entry, EndpointLocality locality) {
+            ServiceSpec.Pod pod, LocalServicePods.Entry entry, EndpointReachabilityView locality) {
         var address = Objects.requireNonNullElse(pod.address(), entry.address());
         var listed =
                 listed(
@@ -166,7 +166,8 @@ public record EndpointCandidate(
      * so only if the Service already has a pod in the same site; otherwise one compromised edge
      * could impersonate any Service in its Community.
      */
-    private static boolean mayAdd(ServiceSpec spec, Subject node, EndpointLocality locality) {
+    private static boolean mayAdd(
+            ServiceSpec spec, Subject node, EndpointReachabilityView locality) {
         var claimant = locality.grant(node);
         return node.equals(locality.self())
                 || (claimant != null
@@ -185,7 +186,7 @@ public record EndpointCandidate(
             ServiceSpec spec,
             Subject node,
             LocalServicePods.Entry entry,
-            EndpointLocality locality) {
+            EndpointReachabilityView locality) {
         var grant =
                 Objects.requireNonNull(
                         locality.grant(node), "the node that reports the pod has no grant");

@@ -7,7 +7,7 @@ import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.EndpointCondition;
 import io.selvedge.model.ServiceSpec.TopologyLevel;
 import io.selvedge.model.ServiceSpec.TrafficDistribution;
-import io.selvedge.plan.service.EndpointLocality.Reachability;
+import io.selvedge.plan.service.EndpointReachabilityView.Reachability;
 import io.selvedge.replication.service.GlobalService;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -28,9 +28,9 @@ public final class EndpointSelector {
     static final int FAR = 2;
 
     private final ServiceSpec spec;
-    private final EndpointLocality locality;
-    private final List<Evaluation> evaluations = new ArrayList<>();
-    private final List<Evaluation> remaining = new ArrayList<>();
+    private final EndpointReachabilityView locality;
+    private final List<EvaluatedEndpoint> evaluations = new ArrayList<>();
+    private final List<EvaluatedEndpoint> remaining = new ArrayList<>();
     private SelectionRule rule = SelectionRule.ALL;
 
     /**
@@ -83,7 +83,7 @@ public final class EndpointSelector {
      *
      * @param to the destination address for packets to the endpoint
      */
-    public record Evaluation(
+    public record EvaluatedEndpoint(
             EndpointCandidate candidate,
             Reachability reach,
             IpAddress to,
@@ -103,13 +103,13 @@ public final class EndpointSelector {
             ServiceSpec spec,
             List<EndpointCandidate> candidates,
             boolean local,
-            EndpointLocality locality) {
+            EndpointReachabilityView locality) {
         this.spec = spec;
         this.locality = locality;
         for (var candidate : candidates) {
             var route = locality.route(candidate);
             remaining.add(
-                    new Evaluation(
+                    new EvaluatedEndpoint(
                             candidate, route.reach(), route.to(), route.link(), Verdict.CHOSEN));
         }
         var ready = remaining.stream().filter(each -> isReady(each) && !isRemote(each)).toList();
@@ -168,7 +168,7 @@ public final class EndpointSelector {
     }
 
     /** Returns all endpoints with their verdicts, the selected ones first. */
-    public List<Evaluation> evaluations() {
+    public List<EvaluatedEndpoint> evaluations() {
         return Collections.unmodifiableList(evaluations);
     }
 
@@ -187,7 +187,7 @@ public final class EndpointSelector {
         return GlobalService.Proximity.CLUSTER;
     }
 
-    private static boolean isRemote(Evaluation each) {
+    private static boolean isRemote(EvaluatedEndpoint each) {
         return each.candidate().isRemote();
     }
 
@@ -205,7 +205,7 @@ public final class EndpointSelector {
      * Applies topology hints as specified in KEP-3015. Node or zone hints are used only if every
      * ready endpoint has them and at least one hint matches this node.
      */
-    private void preferHinted(List<Evaluation> ready) {
+    private void preferHinted(List<EvaluatedEndpoint> ready) {
         if (ready.stream().noneMatch(each -> each.attributes().forNodes().isEmpty())
                 && prefer(
                         each -> each.attributes().forNodes().contains(locality.own().name()),
@@ -224,15 +224,15 @@ public final class EndpointSelector {
         prefer(each -> each.link().distance() < nearest + FAR, Verdict.FAR);
     }
 
-    private boolean shares(TopologyLevel level, Evaluation each) {
+    private boolean shares(TopologyLevel level, EvaluatedEndpoint each) {
         return locality.shares(level, each.candidate().pod().node(), each.attributes().zone());
     }
 
-    private static boolean isReady(Evaluation each) {
+    private static boolean isReady(EvaluatedEndpoint each) {
         return each.attributes().condition() == EndpointCondition.READY;
     }
 
-    private boolean prefer(Predicate<Evaluation> better, Verdict otherwise) {
+    private boolean prefer(Predicate<EvaluatedEndpoint> better, Verdict otherwise) {
         for (var each : remaining) {
             if (better.test(each)) {
                 require(better, otherwise);
@@ -242,13 +242,13 @@ public final class EndpointSelector {
         return false;
     }
 
-    private void require(Predicate<Evaluation> needed, Verdict otherwise) {
+    private void require(Predicate<EvaluatedEndpoint> needed, Verdict otherwise) {
         for (var all = remaining.iterator(); all.hasNext(); ) {
             var each = all.next();
             if (!needed.test(each)) {
                 all.remove();
                 evaluations.add(
-                        new Evaluation(
+                        new EvaluatedEndpoint(
                                 each.candidate(), each.reach(), each.to(), each.link(), otherwise));
             }
         }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 record ExportedEndpoints(
         @Nullable ServiceSpec local,
         Map<Subject, List<LocalServicePods.Entry>> claims,
-        EndpointLocality locality) {
+        EndpointReachabilityView locality) {
 
     /** Returns the local endpoints with their nodes' corrections, or the exported endpoints. */
     List<EndpointCandidate> of(Exporter exporter) {

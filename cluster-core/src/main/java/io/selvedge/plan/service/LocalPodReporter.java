@@ -52,7 +52,7 @@ public final class LocalPodReporter {
     static final long DISCONNECTED_AFTER_MILLIS = 20_000;
 
     /** The time that a reconnected kubelet gets to report its pods to the API server. */
-    static final long RECONNECT_GRACE_MILLIS = EndpointOutageTracker.KUBELET_SYNC_MILLIS;
+    static final long RECONNECT_GRACE_MILLIS = NodeUnknownEndpointTracker.KUBELET_SYNC_MILLIS;
 
     /** The maximum size of all entries in bytes, which leaves room for the record's header. */
     private static final int BYTES_MAX = 15_000;
@@ -161,7 +161,7 @@ public final class LocalPodReporter {
                                 || hasPassed(cutOffChangedAt + DISCONNECTED_AFTER_MILLIS, millis)
                         : reported.disconnected() && !apiIsCurrent;
         rememberPods(running, apiIsCurrent, millis);
-        var round = new Evaluation(running, pods, apiIsCurrent, millis, seconds);
+        var round = new ServiceEvaluationPass(running, pods, apiIsCurrent, millis, seconds);
         relevantServices.clear();
         for (var service : relevant) {
             if (round.evaluate(service)) {
@@ -258,7 +258,7 @@ public final class LocalPodReporter {
     }
 
     /** One evaluation of all Services that involve this node. */
-    private final class Evaluation {
+    private final class ServiceEvaluationPass {
         private final SortedSet<Entry> entries = new TreeSet<>(Entry.BY_POD);
         private final Set<Entry> confirmed = new TreeSet<>(Entry.BY_POD);
         private final Map<Entry, Entry> previousEntries = new TreeMap<>(Entry.BY_POD);
@@ -275,7 +275,7 @@ public final class LocalPodReporter {
          * @param apiIsCurrent whether the node has been in contact for so long that the API must
          *     know all of its pods
          */
-        Evaluation(
+        ServiceEvaluationPass(
                 List<RunningPod> running,
                 Collection<Cidr> pods,
                 boolean apiIsCurrent,
@@ -417,7 +417,8 @@ public final class LocalPodReporter {
                             && sameFamily.stream()
                                     .anyMatch(each -> !each.attributes().terminating());
             if (api == null) {
-                return kubeletIsAhead || sameFamily.stream().anyMatch(Evaluation::mayServe)
+                return kubeletIsAhead
+                                || sameFamily.stream().anyMatch(ServiceEvaluationPass::mayServe)
                         ? claimForNewAddress(entry, readiness)
                         : ReportedState.RUNNING;
             }

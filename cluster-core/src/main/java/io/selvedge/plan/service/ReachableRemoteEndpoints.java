@@ -108,11 +108,11 @@ final class ReachableRemoteEndpoints {
     }
 
     /** Returns the route to an endpoint of a remote cluster. */
-    EndpointLocality.Route route(String cluster, IpAddress address) {
-        return new EndpointLocality.Route(
+    EndpointReachabilityView.Route route(String cluster, IpAddress address) {
+        return new EndpointReachabilityView.Route(
                 isAllowed(cluster, address)
-                        ? EndpointLocality.Reachability.TUNNEL
-                        : EndpointLocality.Reachability.NONE,
+                        ? EndpointReachabilityView.Reachability.TUNNEL
+                        : EndpointReachabilityView.Reachability.NONE,
                 address,
                 direct.stream().anyMatch(prefix -> prefix.contains(address))
                         ? DampedPeerState.STABLE

@@ -37,7 +37,7 @@ public record ServiceDnsSnapshot(
      * cost grows with the size of the fabric.
      */
     public @Nullable ServiceFrontendPlanner frontendTable() {
-        var locality = EndpointLocality.forDns(view, plan, links, null);
+        var locality = EndpointReachabilityView.forDns(view, plan, links, null);
         return locality == null
                 ? null
                 : new ServiceFrontendPlanner(services, locality.withExports(exports));

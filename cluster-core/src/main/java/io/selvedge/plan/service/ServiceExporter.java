@@ -81,7 +81,9 @@ public final class ServiceExporter {
      * a connector of an admitted cluster exports nothing.
      */
     public @Nullable TrustedServices next(
-            ServiceDnsSnapshot inputs, Map<Subject, FlapDamping.ProbeResult> probes, long now) {
+            ServiceDnsSnapshot inputs,
+            Map<Subject, PeerHealthFlapDamper.ProbeResult> probes,
+            long now) {
         var own = inputs.view().clusterSet().own();
         var grant = inputs.view().grant(inputs.plan().self());
         if (own == null
@@ -94,7 +96,7 @@ public final class ServiceExporter {
         var links = new HashMap<>(inputs.links());
         links.keySet().removeAll(waiting);
         var locality =
-                EndpointLocality.forDns(
+                EndpointReachabilityView.forDns(
                         inputs.view(),
                         inputs.plan(),
                         links,
@@ -144,7 +146,7 @@ public final class ServiceExporter {
     }
 
     private Set<Subject> unconfirmedPeers(
-            Plan plan, Map<Subject, FlapDamping.ProbeResult> probes, long now) {
+            Plan plan, Map<Subject, PeerHealthFlapDamper.ProbeResult> probes, long now) {
         if (now >= graceEnd) {
             answered.clear();
             return Set.of();

@@ -52,13 +52,14 @@ public final class ServiceFrontendPlanner {
      */
     private final SortedMap<String, Map<MatchKey, Backend>> hostPorts = new TreeMap<>();
 
-    private final SortedMap<String, ServicePlanner.HealthCheck> healthChecks = new TreeMap<>();
+    private final SortedMap<String, ServicePlanner.HealthCheckResponse> healthChecks =
+            new TreeMap<>();
 
     /** The first warning of each Service that has any. */
     private final SortedMap<String, Problem> warnings = new TreeMap<>();
 
     private TrustedServices services;
-    private EndpointLocality locality;
+    private EndpointReachabilityView locality;
 
     /** The old and new frontends of every Service in which at least one frontend changed. */
     public record Change(List<ServiceFrontend> before, List<ServiceFrontend> after) {
@@ -67,7 +68,7 @@ public final class ServiceFrontendPlanner {
         }
     }
 
-    public ServiceFrontendPlanner(TrustedServices services, EndpointLocality locality) {
+    public ServiceFrontendPlanner(TrustedServices services, EndpointReachabilityView locality) {
         this.services = services;
         this.locality = locality;
         locality.view()
@@ -198,12 +199,12 @@ public final class ServiceFrontendPlanner {
         return names;
     }
 
-    public EndpointLocality locality() {
+    public EndpointReachabilityView locality() {
         return locality;
     }
 
     /** Returns the health checks of the Services that were last planned. */
-    public List<ServicePlanner.HealthCheck> healthChecks() {
+    public List<ServicePlanner.HealthCheckResponse> healthChecks() {
         return List.copyOf(healthChecks.values());
     }
 
@@ -241,7 +242,8 @@ public final class ServiceFrontendPlanner {
      * Switches to the new inputs and returns the changed frontends. Returns null if any frontend
      * may have changed; the caller must then read them all with {@link #forEach}.
      */
-    public @Nullable Change next(TrustedServices newServices, EndpointLocality newLocality) {
+    public @Nullable Change next(
+            TrustedServices newServices, EndpointReachabilityView newLocality) {
         var rewritten = newLocality.view().rewrittenSince(locality.view());
         var touched = touched(newServices, newLocality, rewritten);
         var before = new HashMap<String, List<ServiceFrontend>>();
@@ -264,7 +266,8 @@ public final class ServiceFrontendPlanner {
      * Switches to the new inputs without planning any frontend. Returns the Services that may have
      * changed, or null if all may have.
      */
-    @Nullable Set<String> advance(TrustedServices newServices, EndpointLocality newLocality) {
+    @Nullable Set<String> advance(
+            TrustedServices newServices, EndpointReachabilityView newLocality) {
         var rewritten = newLocality.view().rewrittenSince(locality.view());
         var touched = touched(newServices, newLocality, rewritten);
         switchTo(newServices, newLocality, rewritten);
@@ -276,12 +279,14 @@ public final class ServiceFrontendPlanner {
      * Returns the Services that may have changed, or null if the caller needs a new table.
      */
     public @Nullable Set<String> advance(ServiceDnsSnapshot to) {
-        var next = EndpointLocality.forDns(to.view(), to.plan(), to.links(), locality);
+        var next = EndpointReachabilityView.forDns(to.view(), to.plan(), to.links(), locality);
         return next == null ? null : advance(to.services(), next.withExports(to.exports()));
     }
 
     private void switchTo(
-            TrustedServices newServices, EndpointLocality newLocality, Set<Subject> rewritten) {
+            TrustedServices newServices,
+            EndpointReachabilityView newLocality,
+            Set<Subject> rewritten) {
         rewritten.forEach(node ->
                 updateClaims(node, locality.view().pods(node), newLocality.view().pods(node)));
         services = newServices;
@@ -297,7 +302,9 @@ public final class ServiceFrontendPlanner {
     }
 
     private @Nullable SortedSet<String> touched(
-            TrustedServices newServices, EndpointLocality newLocality, Set<Subject> rewritten) {
+            TrustedServices newServices,
+            EndpointReachabilityView newLocality,
+            Set<Subject> rewritten) {
         var moved = newLocality.changedNodesSince(locality, rewritten);
         if (moved == null) {
             return null;

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 public final class ServicePlanner {
     private final ServiceSpec spec;
     private final List<EndpointCandidate> candidates;
-    private final ApiServerAccess access;
-    private final EndpointLocality locality;
+    private final ApiServerEndpoints access;
+    private final EndpointReachabilityView locality;
 
     /**
      * Creates a planner for one Service.
@@ -37,16 +37,18 @@ public final class ServicePlanner {
     ServicePlanner(
             ServiceSpec spec,
             Map<Subject, List<LocalServicePods.Entry>> claims,
-            EndpointLocality locality) {
+            EndpointReachabilityView locality) {
         this(spec, EndpointCandidate.of(spec, claims, locality), locality);
     }
 
     /** Creates a planner for a Service whose endpoints are not those in its specification. */
     ServicePlanner(
-            ServiceSpec spec, List<EndpointCandidate> candidates, EndpointLocality locality) {
+            ServiceSpec spec,
+            List<EndpointCandidate> candidates,
+            EndpointReachabilityView locality) {
         this.spec = spec;
         this.candidates = candidates;
-        this.access = ApiServerAccess.of(spec, candidates, locality);
+        this.access = ApiServerEndpoints.of(spec, candidates, locality);
         this.locality = locality;
     }
 
@@ -172,7 +174,7 @@ public final class ServicePlanner {
                 && !attributes.terminating();
     }
 
-    private static boolean isReady(EndpointSelector.Evaluation each) {
+    private static boolean isReady(EndpointSelector.EvaluatedEndpoint each) {
         return each.candidate().pod().attributes().condition()
                 == ServiceSpec.EndpointCondition.READY;
     }
@@ -184,10 +186,10 @@ public final class ServicePlanner {
      * @param localEndpoints the number of ready endpoints on this node; terminating endpoints are
      *     not counted, so that the load balancer drains the node
      */
-    public record HealthCheck(String service, int port, int localEndpoints) {}
+    public record HealthCheckResponse(String service, int port, int localEndpoints) {}
 
     /** Returns the health check of the Service, or null if this node serves none. */
-    public @Nullable HealthCheck healthCheck() {
+    public @Nullable HealthCheckResponse healthCheck() {
         int port = spec.exposure().healthCheckNodePort();
         if (port == 0
                 || spec.options().otherProxy()
@@ -207,7 +209,7 @@ public final class ServicePlanner {
                                                 : each.candidate().pod().name())
                                 .distinct()
                                 .count();
-        return new HealthCheck(spec.id(), port, (int) local);
+        return new HealthCheckResponse(spec.id(), port, (int) local);
     }
 
     /** Returns the explanation of how this node reaches the API server, or null if none applies. */
@@ -349,7 +351,7 @@ public final class ServicePlanner {
                     && !locality.isOwnPod(each.address())
                     && !each.pod().attributes().has(ServiceSpec.EndpointFlag.LAN_DEVICE)
                     && locality.route(locality.self(), each.address()).reach()
-                            == EndpointLocality.Reachability.LOCAL) {
+                            == EndpointReachabilityView.Reachability.LOCAL) {
                 var gateway =
                         Cidr.gatewayFor(each.address(), locality.baseConfig().pods()).orElse(null);
                 for (var port : spec.ports()) {

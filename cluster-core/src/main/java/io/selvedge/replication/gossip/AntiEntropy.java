@@ -7,7 +7,7 @@ import io.selvedge.model.Digests;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.index.HashBuckets;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.index.RecordSlotEntries;
 import io.selvedge.replication.index.ScopeHashes;
 import io.selvedge.replication.index.ScopeIndex;
@@ -51,7 +51,7 @@ final class AntiEntropy {
     /** The maximum number of exchanges per tick on a node that does not replicate all scopes. */
     private static final int EXCHANGES_MAX = 3;
 
-    private final RecordSet records;
+    private final IndexedRecordSet records;
     private final ReplicatedScopes replicated;
     private final GossipNeighbours neighbourhood;
     private final RejectedRecords rejected;
@@ -60,7 +60,7 @@ final class AntiEntropy {
     private boolean confirmed = true;
 
     AntiEntropy(
-            RecordSet records,
+            IndexedRecordSet records,
             ReplicatedScopes replicated,
             GossipNeighbours neighbourhood,
             RejectedRecords rejected) {
@@ -301,16 +301,16 @@ final class AntiEntropy {
         var index = records.index(scope);
         for (var entry : entries(from, scope, listing.after(), listing.upTo())) {
             var listed = remote.remove(entry.slotHash());
-            var difference = RecordComparison.between(entry, listed);
+            var difference = RecordSyncDecision.between(entry, listed);
             if (difference.missingRemotely() && index != null && from.covers(index.hash())) {
                 neighbourhood.offerRequested(from, index, entry, effects);
             }
             if (difference.missingLocally() && listed != null) {
-                addMissing(from, entry.slotHash(), RecordComparison.highest(listed), missing);
+                addMissing(from, entry.slotHash(), RecordSyncDecision.highest(listed), missing);
             }
         }
         remote.forEach((slot, listed) ->
-                addMissing(from, slot, RecordComparison.highest(listed), missing));
+                addMissing(from, slot, RecordSyncDecision.highest(listed), missing));
         if (!missing.isEmpty()) {
             MessageSplitter.pulls(scope, missing).forEach(pull -> reply(from, pull, effects));
         }

@@ -5,7 +5,7 @@ package io.selvedge.replication.gossip;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Scope;
 import io.selvedge.ratelimit.RecordQuota;
-import io.selvedge.replication.trust.ClusterSetRules;
+import io.selvedge.replication.trust.ClusterSetRecordAccessRules;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * so a profile that names a local key neither changes that key's quota nor obtains it.
  */
 public final class ClusterSetQuotas {
-    private final ClusterSetRules rules;
+    private final ClusterSetRecordAccessRules rules;
 
-    public ClusterSetQuotas(ClusterSetRules rules) {
+    public ClusterSetQuotas(ClusterSetRecordAccessRules rules) {
         this.rules = rules;
     }
 

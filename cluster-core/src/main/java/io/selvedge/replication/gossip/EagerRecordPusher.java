@@ -6,7 +6,7 @@ import io.selvedge.model.RecordType;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.replication.index.IndexEntry;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.index.RecordSlotEntries;
 import io.selvedge.replication.index.ScopeIndex;
 import io.selvedge.replication.record.SignedRecord;
@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
 final class EagerRecordPusher {
     private final TokenBucket services = new TokenBucket(FloodLimits.SERVICE_PUSH, Instant.EPOCH);
     private final TokenBucket policies = new TokenBucket(FloodLimits.SERVICE_PUSH, Instant.EPOCH);
-    private final RecordSet records;
+    private final IndexedRecordSet records;
     private final ReplicatedScopes replicated;
     private final GossipNeighbours neighbourhood;
     private final GossipSettings settings;
 
     EagerRecordPusher(
-            RecordSet records,
+            IndexedRecordSet records,
             ReplicatedScopes replicated,
             GossipNeighbours neighbourhood,
             GossipSettings settings) {

@@ -8,7 +8,7 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.ratelimit.RecordQuota;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ReadableScopes;
 import io.selvedge.replication.trust.ScopeSubscriptions;
@@ -48,7 +48,7 @@ public final class Gossip {
 
     private static final int POLLS_PER_TICK = 2;
 
-    private final RecordSet records;
+    private final IndexedRecordSet records;
     private final RecordParser reader;
     private final Map<RecordPublicKey, RecordVersion> own = new HashMap<>();
     private final ReplicatedScopes replicated = new ReplicatedScopes();
@@ -113,7 +113,7 @@ public final class Gossip {
      * Sets the quotas in the scopes that span clusters. Until the first such input, only local
      * authorities may write to these scopes.
      */
-    public record ClusterSetChanged(ClusterSetQuotas quotas) implements Input {}
+    public record ClusterSetQuotasChanged(ClusterSetQuotas quotas) implements Input {}
 
     /**
      * Sets the function that returns the scopes that each node is authorized to read, regardless of
@@ -165,7 +165,8 @@ public final class Gossip {
      * Signals that a message or record from a neighbour was rejected, so that the caller can count
      * it.
      */
-    public record Rejected(Subject from, RejectionReason reason, String detail) implements Effect {}
+    public record InputRejected(Subject from, RejectionReason reason, String detail)
+            implements Effect {}
 
     /**
      * Signals that another node has a record signed with this node's key, with a version that is
@@ -192,7 +193,7 @@ public final class Gossip {
      */
     public Gossip(
             Set<RecordPublicKey> own,
-            RecordSet records,
+            IndexedRecordSet records,
             Predicate<SignedRecord> verifier,
             GossipSettings settings) {
         this(own, records, SignedRecord::parse, verifier, settings);
@@ -204,7 +205,7 @@ public final class Gossip {
      */
     public Gossip(
             Set<RecordPublicKey> own,
-            RecordSet records,
+            IndexedRecordSet records,
             RecordParser reader,
             Predicate<SignedRecord> verifier,
             GossipSettings settings) {
@@ -222,7 +223,7 @@ public final class Gossip {
     }
 
     /** Returns the live set of stored records. Copy it before passing it to another thread. */
-    public RecordSet records() {
+    public IndexedRecordSet records() {
         return records;
     }
 
@@ -276,7 +277,7 @@ public final class Gossip {
                 quotas.update(newQuotas);
                 rejected.clearRetryable();
             }
-            case ClusterSetChanged(var newQuotas) -> {
+            case ClusterSetQuotasChanged(var newQuotas) -> {
                 quotas.update(newQuotas);
                 rejected.clearRetryable();
             }
@@ -434,13 +435,13 @@ public final class Gossip {
         }
         var highest = own.get(record.header().writer());
         var merged = store(record, neighbour, effects);
-        boolean conflict = merged == RecordSet.MergeResult.EQUIVOCATION;
+        boolean conflict = merged == IndexedRecordSet.MergeResult.EQUIVOCATION;
         if (highest != null && (conflict || record.version().compareTo(highest) > 0)) {
             effects.others.add(new OwnVersionConflict(record.header().writer(), record.version()));
         }
     }
 
-    private RecordSet.MergeResult store(
+    private IndexedRecordSet.MergeResult store(
             SignedRecord record, @Nullable GossipNeighbour from, GossipEffects effects) {
         var merged = records.merge(record);
         switch (merged) {

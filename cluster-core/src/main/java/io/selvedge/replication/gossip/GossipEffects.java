@@ -5,8 +5,8 @@ package io.selvedge.replication.gossip;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.Gossip.Effect;
+import io.selvedge.replication.gossip.Gossip.InputRejected;
 import io.selvedge.replication.gossip.Gossip.RecordsStored;
-import io.selvedge.replication.gossip.Gossip.Rejected;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -51,7 +51,7 @@ final class GossipEffects {
     }
 
     void reject(Subject from, RejectionReason reason, String detail) {
-        others.add(new Rejected(from, reason, detail));
+        others.add(new InputRejected(from, reason, detail));
     }
 
     List<Effect> toList() {

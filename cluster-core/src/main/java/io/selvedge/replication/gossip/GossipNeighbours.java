@@ -10,7 +10,7 @@ import io.selvedge.ratelimit.Throttle;
 import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.replication.gossip.Gossip.Send;
 import io.selvedge.replication.index.HashBuckets;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.index.RecordSlotEntries;
 import io.selvedge.replication.index.ScopeIndex;
 import io.selvedge.replication.record.SignedRecord;
@@ -61,7 +61,7 @@ final class GossipNeighbours {
     static final Duration CLOUD_POLL_INTERVAL = Duration.ofSeconds(20);
 
     private final GossipSettings settings;
-    private final RecordSet records;
+    private final IndexedRecordSet records;
     private final ReplicatedScopes replicated;
     private final TreeMap<Subject, GossipNeighbour> byId = new TreeMap<>();
     private final List<GossipNeighbour> all = new ArrayList<>();
@@ -86,7 +86,8 @@ final class GossipNeighbours {
     private long lastChangeTick;
     private long lastRevision = -1;
 
-    GossipNeighbours(RecordSet records, ReplicatedScopes replicated, GossipSettings settings) {
+    GossipNeighbours(
+            IndexedRecordSet records, ReplicatedScopes replicated, GossipSettings settings) {
         this.replicated = replicated;
         this.records = records;
         this.settings = settings;

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.gossip;
 
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Instant;
 import java.util.function.Predicate;
@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
  * verification.
  */
 final class RecordAdmissionCheck {
-    private final RecordSet records;
+    private final IndexedRecordSet records;
     private final Predicate<SignedRecord> verifier;
     private final WriterQuotas quotas;
     private final long maxStoredBytes;
 
     RecordAdmissionCheck(
-            RecordSet records,
+            IndexedRecordSet records,
             Predicate<SignedRecord> verifier,
             WriterQuotas quotas,
             long maxStoredBytes) {

@@ -7,7 +7,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.ratelimit.TokenBucket;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.index.RecordSlotEntries;
 import io.selvedge.replication.index.WriterStorageUsage;
 import io.selvedge.replication.record.SignedRecord;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * FloodLimits#MAX_UNKNOWN_WRITER_BYTES} bytes. Stored records are never evicted to make room.
  */
 final class WriterQuotas {
-    private final RecordSet records;
+    private final IndexedRecordSet records;
     private final Map<RateLimiterKey, TokenBucket> rates = new HashMap<>();
     private Function<RecordPublicKey, @Nullable RecordQuota> quotaOf = _ -> null;
     private final TokenBucket unknownRate =
@@ -39,7 +39,7 @@ final class WriterQuotas {
      */
     private record RateLimiterKey(RecordPublicKey writer, RecordQuota quota) {}
 
-    WriterQuotas(RecordSet records) {
+    WriterQuotas(IndexedRecordSet records) {
         this.records = records;
     }
 

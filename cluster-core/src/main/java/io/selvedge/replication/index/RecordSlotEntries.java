@@ -4,7 +4,7 @@ package io.selvedge.replication.index;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.replication.index.RecordSet.MergeResult;
+import io.selvedge.replication.index.IndexedRecordSet.MergeResult;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;

@@ -18,10 +18,10 @@ import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.gossip.SignedDatagram;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.ClusterSetRules;
+import io.selvedge.replication.trust.ClusterSetRecordAccessRules;
 import io.selvedge.replication.trust.ClusterSetView;
 import io.selvedge.replication.trust.ReadableScopes;
 import io.selvedge.replication.trust.ScopeSubscriptions;
@@ -55,7 +55,7 @@ final class ClusterSetGossip {
     private static final int LAST_RECORD_COPIES = 3;
 
     private final RecordReplica.Identity self;
-    private final RecordSet store;
+    private final IndexedRecordSet store;
     private final ReplicaAccess replica;
     private final Gossip gossip;
     private final DatagramAuthenticator authenticator;
@@ -66,7 +66,7 @@ final class ClusterSetGossip {
     private Map<IpAddress, Peer> peersByAddress = Map.of();
     private SortedMap<Subject, Gossip.NeighbourInfo> neighbours = new TreeMap<>();
     private Set<IpAddress> reachable = Set.of();
-    private ClusterSetRules rules;
+    private ClusterSetRecordAccessRules rules;
     private @Nullable IpAddress boundAddress;
     private int leaveTicks = -1;
     private int signatureChecks;
@@ -91,8 +91,8 @@ final class ClusterSetGossip {
     /** Creates an instance without peers. Call {@link #update} before any other method. */
     ClusterSetGossip(
             RecordReplica.Identity self,
-            RecordSet store,
-            ClusterSetRules rules,
+            IndexedRecordSet store,
+            ClusterSetRecordAccessRules rules,
             ReplicaAccess replica,
             SignatureVerifier verifier,
             GossipSettings settings) {
@@ -124,7 +124,7 @@ final class ClusterSetGossip {
     }
 
     /** Returns the cluster set that this cluster has just left, or null if it is not leaving. */
-    @Nullable ClusterSetRules leaving() {
+    @Nullable ClusterSetRecordAccessRules leaving() {
         return leaveTicks > 0 ? rules : null;
     }
 
@@ -135,7 +135,10 @@ final class ClusterSetGossip {
 
     /** Applies a changed cluster set. */
     void update(
-            ClusterSetRules next, ClusterSetQuotas quotas, Instant now, RandomGenerator random) {
+            ClusterSetRecordAccessRules next,
+            ClusterSetQuotas quotas,
+            Instant now,
+            RandomGenerator random) {
         var clusterSet = next.clusterSet();
         if (controlAddress(clusterSet, self.signer().key()) == null) {
             if (leaveTicks < 0) {
@@ -153,7 +156,7 @@ final class ClusterSetGossip {
                         : ScopeSubscriptions.of(next.subscriptions(next::isReplicated));
         on(new Gossip.GarbageRecordsFound(List.of(), this::isGarbage), now, random);
         on(new Gossip.AclsChanged(peer -> acl(next, peer.cluster())), now, random);
-        on(new Gossip.ClusterSetChanged(quotas), now, random);
+        on(new Gossip.ClusterSetQuotasChanged(quotas), now, random);
         on(new Gossip.SubscriptionsChanged(subscriptions), now, random);
         for (var scope : store.scopes()) {
             if (scope.spansClusters()
@@ -166,7 +169,7 @@ final class ClusterSetGossip {
     }
 
     /** Returns the scopes that a cluster may read. The host reads all, in order to pass them on. */
-    private static ReadableScopes acl(ClusterSetRules rules, String cluster) {
+    private static ReadableScopes acl(ClusterSetRecordAccessRules rules, String cluster) {
         return cluster.equals(rules.clusterSet().host())
                 ? ReadableScopes.ALL
                 : new ReadableScopes(false, scope -> rules.clusterMayRead(cluster, scope));
@@ -343,7 +346,7 @@ final class ClusterSetGossip {
     }
 
     private boolean isStored(SignedRecord record) {
-        return store.previewMerge(record) == RecordSet.MergeResult.ALREADY_KNOWN;
+        return store.previewMerge(record) == IndexedRecordSet.MergeResult.ALREADY_KNOWN;
     }
 
     private boolean isGarbage(SignedRecord record) {
@@ -361,7 +364,7 @@ final class ClusterSetGossip {
                             .forEach(gossip.records()::remove);
                 }
                 case Gossip.Send(var to, var message) -> send(to, message);
-                case Gossip.Rejected(var from, var cause, var detail) ->
+                case Gossip.InputRejected(var from, var cause, var detail) ->
                         reject(from, cause, detail);
                 // Only the node's own store decides what is on disk.
                 case Gossip.RecordsStored _,

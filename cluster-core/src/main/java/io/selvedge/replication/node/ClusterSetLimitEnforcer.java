@@ -9,10 +9,10 @@ import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.ExportLimitCheck;
-import io.selvedge.replication.trust.Rosters;
+import io.selvedge.replication.trust.LiveRecordRosters;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -43,25 +43,25 @@ final class ClusterSetLimitEnforcer {
      */
     private static final int SWEPT_PER_TICK = 512;
 
-    private final RecordSet records;
+    private final IndexedRecordSet records;
     private final long maxStoredBytes;
-    private final Map<Scope, Rosters> rosters = new HashMap<>();
-    private final Map<Scope.OfExports, ExportRights> rights = new HashMap<>();
+    private final Map<Scope, LiveRecordRosters> rosters = new HashMap<>();
+    private final Map<Scope.OfExports, ExportValidationInputs> rights = new HashMap<>();
     private final Map<Scope, Long> nextSweep = new HashMap<>();
     private final Set<Scope> unswept = new TreeSet<>();
     private @Nullable SignedRecord deferredProfile;
-    private int deferralTicks = AuthorityHandover.TIMEOUT_TICKS;
+    private int deferralTicks = AuthorityRevocationDeferrer.TIMEOUT_TICKS;
     private boolean retry;
     private long ticks;
 
     /** The part of the cluster set that determines which exports of one cluster are valid. */
-    private record ExportRights(
+    private record ExportValidationInputs(
             SortedSet<Cidr> podCidrs, SortedSet<String> namespaces, List<RecordPublicKey> writers) {
-        static @Nullable ExportRights of(View view, Scope.OfExports scope) {
+        static @Nullable ExportValidationInputs of(View view, Scope.OfExports scope) {
             var cluster = view.clusterSet().clusters().get(scope.cluster());
             return cluster == null || !view.clusterSetRules().isReplicated(scope)
                     ? null
-                    : new ExportRights(
+                    : new ExportValidationInputs(
                             cluster.published().podCidrs(),
                             cluster.admission().exportNamespaces(),
                             cluster.connectors().stream()
@@ -70,7 +70,7 @@ final class ClusterSetLimitEnforcer {
         }
     }
 
-    ClusterSetLimitEnforcer(RecordSet records, GossipSettings settings) {
+    ClusterSetLimitEnforcer(IndexedRecordSet records, GossipSettings settings) {
         this.records = records;
         this.maxStoredBytes = settings.maxStoredBytes();
     }
@@ -145,7 +145,7 @@ final class ClusterSetLimitEnforcer {
     /**
      * Defers a profile of the host that revokes the authority that admitted this cluster, until the
      * new authority's admission has arrived. The cluster would otherwise lose the tunnel through
-     * which that admission arrives. See {@link AuthorityHandover} for the timeout.
+     * which that admission arrives. See {@link AuthorityRevocationDeferrer} for the timeout.
      */
     private boolean shouldDefer(SignedRecord record, View view) {
         var clusterSet = view.clusterSet();
@@ -191,12 +191,13 @@ final class ClusterSetLimitEnforcer {
         if (!view.clusterSet().isMember()
                 || (deferredProfile != null
                         && records.previewMerge(deferredProfile)
-                                != RecordSet.MergeResult.ACCEPTED)) {
+                                != IndexedRecordSet.MergeResult.ACCEPTED)) {
             deferredProfile = null;
-            deferralTicks = AuthorityHandover.TIMEOUT_TICKS;
+            deferralTicks = AuthorityRevocationDeferrer.TIMEOUT_TICKS;
         }
         rights.entrySet()
-                .removeIf(each -> !each.getValue().equals(ExportRights.of(view, each.getKey())));
+                .removeIf(each ->
+                        !each.getValue().equals(ExportValidationInputs.of(view, each.getKey())));
         var garbage = new ArrayList<SignedRecord>();
         for (var scope : records.scopes()) {
             if (scope instanceof Scope.OfExports exports) {
@@ -222,7 +223,7 @@ final class ClusterSetLimitEnforcer {
         for (var scope : List.copyOf(unswept)) {
             if (scope instanceof Scope.OfExports exports && !nextSweep.containsKey(scope)) {
                 var stored = records.records(scope);
-                var now = ExportRights.of(view, exports);
+                var now = ExportValidationInputs.of(view, exports);
                 rights.compute(exports, (_, _) -> now);
                 rosters.compute(scope, (_, _) -> now == null ? null : rostersAmong(stored));
                 stored.stream()
@@ -235,8 +236,8 @@ final class ClusterSetLimitEnforcer {
         return garbage;
     }
 
-    private static Rosters rostersAmong(List<SignedRecord> stored) {
-        return Rosters.of(
+    private static LiveRecordRosters rostersAmong(List<SignedRecord> stored) {
+        return LiveRecordRosters.of(
                 stored.stream()
                         .filter(record -> record.header().type().equals(RecordType.ROSTER))
                         .flatMap(record -> record.decode().stream())

@@ -11,12 +11,12 @@ import io.selvedge.replication.gossip.ClusterSetQuotas;
 import io.selvedge.replication.gossip.Gossip;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.RejectionReason;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.service.ExportReader;
+import io.selvedge.replication.service.TrustedServiceExportReader;
 import io.selvedge.replication.service.TrustedServices;
-import io.selvedge.replication.trust.ClusterSetRules;
+import io.selvedge.replication.trust.ClusterSetRecordAccessRules;
 import io.selvedge.replication.trust.View;
 import io.selvedge.wire.GossipMessage;
 import java.time.Instant;
@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterSetReplicator {
     private final RecordReplica.Identity self;
-    private final RecordSet stored;
+    private final IndexedRecordSet stored;
     private final LocalRecordPublisher own;
     private final ReplicaAccess replica;
     private final ReplicaEffectQueue effects;
@@ -47,7 +47,7 @@ final class ClusterSetReplicator {
     private final GossipSettings settings;
     private final ClusterSetLimitEnforcer gate;
     private final ExportPublisher ownExports;
-    private final ExportReader exports = new ExportReader();
+    private final TrustedServiceExportReader exports = new TrustedServiceExportReader();
     private final ExportedEdgePublisher ownEdges;
     private final ExportedEdgeLoader remoteEdges;
 
@@ -57,7 +57,7 @@ final class ClusterSetReplicator {
      */
     private final Map<RecordSlot, SignedRecord> awaitingTrust = new TreeMap<>();
 
-    private @Nullable ClusterSetRules appliedRules;
+    private @Nullable ClusterSetRecordAccessRules appliedRules;
     private @Nullable ClusterSetGossip clusterGossip;
     private Set<IpAddress> remoteConnectors = Set.of();
 
@@ -83,7 +83,7 @@ final class ClusterSetReplicator {
 
     ClusterSetReplicator(
             RecordReplica.Identity self,
-            RecordSet stored,
+            IndexedRecordSet stored,
             LocalRecordPublisher own,
             ReplicaAccess replica,
             ReplicaEffectQueue effects,
@@ -277,7 +277,7 @@ final class ClusterSetReplicator {
         }
         appliedRules = rules;
         var quotas = new ClusterSetQuotas(rules);
-        replica.gossip(new Gossip.ClusterSetChanged(quotas), now, random);
+        replica.gossip(new Gossip.ClusterSetQuotasChanged(quotas), now, random);
         if (clusterGossip == null
                 && ClusterSetGossip.controlAddress(replica.view().clusterSet(), self.signer().key())
                         != null) {

@@ -12,11 +12,11 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.ExportLimitCheck;
 import io.selvedge.replication.service.TrustedServices;
-import io.selvedge.replication.trust.Rosters;
+import io.selvedge.replication.trust.LiveRecordRosters;
 import io.selvedge.replication.trust.TrustedMemberCluster;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,7 +86,7 @@ final class ExportPublisher {
      *
      * @param now this cluster, or null if it is not admitted
      */
-    List<SignedRecord> changes(RecordSet stored, @Nullable TrustedMemberCluster now) {
+    List<SignedRecord> changes(IndexedRecordSet stored, @Nullable TrustedMemberCluster now) {
         if (!Objects.equals(now, cluster)) {
             cluster = now;
             invalidate();
@@ -118,7 +118,7 @@ final class ExportPublisher {
         return signed;
     }
 
-    private TrustedServices read(RecordSet stored, Scope scope) {
+    private TrustedServices read(IndexedRecordSet stored, Scope scope) {
         var parts = TrustedServices.NONE.toBuilder();
         for (var record : stored.decoded(scope)) {
             var part = ExportedService.partOf(record.header().subject());
@@ -161,7 +161,7 @@ final class ExportPublisher {
     private List<SignedRecord> roster(Scope.OfExports scope, Stream<String> parts) {
         var hashes =
                 parts.map(part ->
-                                Rosters.hash(
+                                LiveRecordRosters.hash(
                                         RecordType.EXPORTED_SERVICE,
                                         ExportedService.subject(scope.cluster(), part)))
                         .sorted()

@@ -10,7 +10,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.ratelimit.TokenBucketRate;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.ExportLimitCheck;
@@ -72,7 +72,7 @@ final class ExportedEdgeLoader {
 
     /** Returns the view with the current records, or the same view if they have not changed. */
     @SuppressWarnings("ReferenceEquality") // a cluster set is replaced whenever it changes
-    View update(View view, RecordSet stored, Instant now) {
+    View update(View view, IndexedRecordSet stored, Instant now) {
         var grant = view.grant(self);
         var name = grant != null && grant.payload().isEdge() ? grant.payload().name() : null;
         if (view.clusterSet() != clusterSet || !Objects.equals(name, edge)) {
@@ -144,7 +144,7 @@ final class ExportedEdgeLoader {
     }
 
     /** Returns the valid record in a slot. Two records with the same version are both skipped. */
-    private @Nullable DecodedRecord read(RecordSet stored, RecordSlot slot) {
+    private @Nullable DecodedRecord read(IndexedRecordSet stored, RecordSlot slot) {
         var records = stored.records(slot);
         var record = records.size() == 1 ? records.getFirst().decode().orElse(null) : null;
         return record != null && ExportLimitCheck.violation(record, clusterSet) == null

@@ -8,7 +8,7 @@ import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.RemoteEdgeRecordReader;
@@ -55,7 +55,7 @@ final class ExportedEdgePublisher {
 
     /** Returns the records that bring the store up to date. The caller must store them. */
     @SuppressWarnings("ReferenceEquality") // a view is replaced whenever it changes
-    List<SignedRecord> changes(RecordSet stored, View view) {
+    List<SignedRecord> changes(IndexedRecordSet stored, View view) {
         var home = view.clusterSet().own();
         if (home == null || !home.hasConnector(key) || (view == last && published != null)) {
             return List.of();
@@ -119,7 +119,7 @@ final class ExportedEdgePublisher {
         return edges;
     }
 
-    private Map<Subject, ExportedEdge> read(RecordSet stored, Scope scope) {
+    private Map<Subject, ExportedEdge> read(IndexedRecordSet stored, Scope scope) {
         var edges = new HashMap<Subject, ExportedEdge>();
         for (var record : stored.matching(scope, entry -> entry.writer().equals(key))) {
             var subject = record.header().subject();

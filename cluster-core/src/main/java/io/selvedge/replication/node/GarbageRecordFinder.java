@@ -3,7 +3,7 @@
 package io.selvedge.replication.node;
 
 import io.selvedge.model.Scope;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ final class GarbageRecordFinder {
     private GarbageRecordFinder() {}
 
     /** Returns all stored records that are garbage according to the view. */
-    static List<SignedRecord> all(RecordSet stored, View view) {
+    static List<SignedRecord> all(IndexedRecordSet stored, View view) {
         var garbage =
                 inScopes(stored.scopes().stream().filter(Scope::isInView).toList(), stored, view);
         // Service records are numerous and become garbage only when their writer is revoked, so
@@ -39,7 +39,7 @@ final class GarbageRecordFinder {
      * @param changed the scopes whose records changed since that view
      */
     static List<SignedRecord> since(
-            View before, Collection<Scope> changed, RecordSet stored, View view) {
+            View before, Collection<Scope> changed, IndexedRecordSet stored, View view) {
         if (!view.trust().sameAuthorities(before.trust())) {
             return all(stored, view);
         }
@@ -58,7 +58,7 @@ final class GarbageRecordFinder {
     }
 
     private static List<SignedRecord> inScopes(
-            Collection<Scope> scopes, RecordSet stored, View view) {
+            Collection<Scope> scopes, IndexedRecordSet stored, View view) {
         var garbage = new ArrayList<SignedRecord>();
         for (var scope : scopes) {
             var rules = view.gcRules(scope);

@@ -7,10 +7,10 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Endpoint;
 import io.selvedge.model.Payload.FabricSettings;
-import io.selvedge.model.Payload.Observation;
+import io.selvedge.model.Payload.ObservedNatEndpoint;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Subject;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ObservedEndpoint;
 import io.selvedge.replication.trust.View;
@@ -42,7 +42,8 @@ final class LocalRecordProducer {
      * Returns a new endpoint record if the underlay addresses differ from the published ones. If
      * the host has no usable address, the previous record stays in effect.
      */
-    List<SignedRecord> endpoint(View view, RecordSet stored, Collection<IpAddress> underlay) {
+    List<SignedRecord> endpoint(
+            View view, IndexedRecordSet stored, Collection<IpAddress> underlay) {
         var settings = view.settings();
         if (settings == null) {
             return List.of();
@@ -73,7 +74,7 @@ final class LocalRecordProducer {
     }
 
     /** Returns new records for the payloads that differ from the published ones. */
-    List<SignedRecord> payloads(RecordSet stored) {
+    List<SignedRecord> payloads(IndexedRecordSet stored) {
         return payloads.values().stream()
                 .flatMap(payload -> Stream.ofNullable(own.signIfChanged(stored, self, payload)))
                 .toList();
@@ -84,14 +85,14 @@ final class LocalRecordProducer {
      * if its observed address is not among its endpoint addresses.
      */
     List<SignedRecord> observations(
-            View view, RecordSet stored, Map<Subject, ObservedEndpoint> observed) {
+            View view, IndexedRecordSet stored, Map<Subject, ObservedEndpoint> observed) {
         var records = new ArrayList<SignedRecord>();
         for (var entry : observed.entrySet()) {
             var endpoint = view.endpoint(entry.getKey());
             if (endpoint != null) {
                 var seen = entry.getValue();
                 boolean nat = !endpoint.payload().addresses().contains(seen.address());
-                var observation = new Observation(seen.address(), seen.port(), nat);
+                var observation = new ObservedNatEndpoint(seen.address(), seen.port(), nat);
                 var record =
                         hasChanged(stored, entry.getKey(), observation)
                                 ? own.signIfChanged(stored, entry.getKey(), observation)
@@ -108,8 +109,8 @@ final class LocalRecordProducer {
      * Returns whether an observation differs from the published one. Port changes are ignored,
      * because NAT devices reassign ports arbitrarily.
      */
-    private boolean hasChanged(RecordSet stored, Subject peer, Observation seen) {
-        return !(own.currentPayload(stored, seen.type(), peer) instanceof Observation known
+    private boolean hasChanged(IndexedRecordSet stored, Subject peer, ObservedNatEndpoint seen) {
+        return !(own.currentPayload(stored, seen.type(), peer) instanceof ObservedNatEndpoint known
                 && known.address().equals(seen.address())
                 && known.behindNat() == seen.behindNat());
     }

@@ -9,7 +9,7 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -48,7 +48,7 @@ final class LocalRecordPublisher {
      * Signs all of this node's records again, with versions higher than a version seen on another
      * node.
      */
-    List<SignedRecord> supersede(RecordSet stored, RecordVersion seen) {
+    List<SignedRecord> supersede(IndexedRecordSet stored, RecordVersion seen) {
         versions.raiseAbove(seen);
         var records = new ArrayList<SignedRecord>();
         for (var decoded : stored.decoded()) {
@@ -73,7 +73,7 @@ final class LocalRecordPublisher {
      * Returns the payload that this node currently publishes for a type and subject. Returns null
      * if there is none, or if there are two conflicting records.
      */
-    @Nullable Payload currentPayload(RecordSet stored, RecordType type, Subject subject) {
+    @Nullable Payload currentPayload(IndexedRecordSet stored, RecordType type, Subject subject) {
         var slot = new RecordSlot(new Scope.OfNode(subject), type, subject, signer.key());
         var records = stored.records(slot);
         return records.size() == 1
@@ -85,7 +85,8 @@ final class LocalRecordPublisher {
      * Signs a new record in the subject's node scope, or returns null if the current record has the
      * same payload.
      */
-    @Nullable SignedRecord signIfChanged(RecordSet stored, Subject subject, Payload payload) {
+    @Nullable SignedRecord signIfChanged(
+            IndexedRecordSet stored, Subject subject, Payload payload) {
         if (payload.equals(currentPayload(stored, payload.type(), subject))) {
             return null;
         }

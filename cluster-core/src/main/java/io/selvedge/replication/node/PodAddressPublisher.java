@@ -9,10 +9,10 @@ import io.selvedge.model.RecordHeader;
 import io.selvedge.model.Scope;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucket;
-import io.selvedge.replication.index.RecordSet;
-import io.selvedge.replication.policy.PolicyReader;
+import io.selvedge.replication.index.IndexedRecordSet;
+import io.selvedge.replication.policy.TrustedPolicyReader;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.wire.PolicyCodec;
+import io.selvedge.wire.PolicyRecordCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -74,11 +74,12 @@ final class PodAddressPublisher {
     }
 
     /** Returns the records that make the stored addresses equal to the desired addresses. */
-    List<SignedRecord> changes(RecordSet stored) {
+    List<SignedRecord> changes(IndexedRecordSet stored) {
         dirty = false;
         var before = new HashMap<Integer, List<PodAddresses.Entry>>();
         int count = 1;
-        for (var part : PolicyReader.addressParts(stored, self.subject(), self.signer().key())) {
+        for (var part :
+                TrustedPolicyReader.addressParts(stored, self.subject(), self.signer().key())) {
             if (part.withdrawn() == withdrawn) {
                 before.put(part.part(), part.entries());
             }
@@ -115,7 +116,7 @@ final class PodAddressPublisher {
             for (var entry : before.getOrDefault(part, List.of())) {
                 if (unplaced.remove(entry)) {
                     parts.get(part).add(entry);
-                    used[part] += PolicyCodec.size(entry);
+                    used[part] += PolicyRecordCodec.size(entry);
                 } else {
                     partOfPod.put(entry.pod(), part);
                     for (var address : entry.addresses()) {
@@ -125,7 +126,7 @@ final class PodAddressPublisher {
             }
         }
         for (var entry : unplaced) {
-            int size = PolicyCodec.size(entry);
+            int size = PolicyRecordCodec.size(entry);
             var previous =
                     entry.addresses().stream()
                             .map(partOfAddress::get)
@@ -139,7 +140,7 @@ final class PodAddressPublisher {
                                     .filter(each -> used[each] + size <= FILL_BYTES)
                                     .findFirst()
                                     .orElse(-1);
-            if (part < 0 || !PolicyCodec.isEncodable(entry)) {
+            if (part < 0 || !PolicyRecordCodec.isEncodable(entry)) {
                 onFailure.accept(
                         "failed to publish the addresses of pod '%s': %s"
                                 .formatted(

@@ -15,14 +15,14 @@ import io.selvedge.replication.gossip.Gossip;
 import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.RejectionReason;
-import io.selvedge.replication.index.RecordSet;
-import io.selvedge.replication.policy.PolicyReader;
+import io.selvedge.replication.index.IndexedRecordSet;
+import io.selvedge.replication.policy.TrustedPolicyReader;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.replication.service.ServiceReader;
+import io.selvedge.replication.service.TrustedServiceReader;
 import io.selvedge.replication.trust.View;
 import io.selvedge.wire.GossipMessage;
 import java.time.Duration;
@@ -59,11 +59,11 @@ public final class RecordReplica {
     private final LocalRecordPublisher own;
     private final LocalRecordProducer localRecords;
     private final SigningKeyCloneDetector duplicateKeyGuard = new SigningKeyCloneDetector();
-    private final AuthorityHandover handover;
-    private final ServiceReader services = new ServiceReader();
+    private final AuthorityRevocationDeferrer handover;
+    private final TrustedServiceReader services = new TrustedServiceReader();
     private final LanAnnouncementFilter announcements;
     private final ClusterSetReplicator clusterSet;
-    private final PolicyReader policies;
+    private final TrustedPolicyReader policies;
     private final PodAddressPublisher podAddresses;
     private final Duration tickInterval;
 
@@ -94,7 +94,7 @@ public final class RecordReplica {
      */
     public RecordReplica(
             Identity self,
-            RecordSet stored,
+            IndexedRecordSet stored,
             RecordVersion reserved,
             SignatureVerifier verifier,
             GossipSettings settings) {
@@ -113,12 +113,12 @@ public final class RecordReplica {
                                 above,
                                 upTo -> effects.add(new ReplicaEffect.ReserveVersions(upTo))));
         this.localRecords = new LocalRecordProducer(own, self.subject());
-        this.handover = new AuthorityHandover(self.subject(), self.root());
+        this.handover = new AuthorityRevocationDeferrer(self.subject(), self.root());
         Consumer<String> onMalformed =
                 problem ->
                         effects.reject(
                                 self.subject().toString(), RejectionReason.MALFORMED, problem);
-        this.policies = new PolicyReader(self.subject().cluster(), onMalformed);
+        this.policies = new TrustedPolicyReader(self.subject().cluster(), onMalformed);
         this.podAddresses = new PodAddressPublisher(own, self, onMalformed);
         this.announcements = new LanAnnouncementFilter(self.subject(), this::isNew, effects);
         this.clusterSet =
@@ -148,7 +148,7 @@ public final class RecordReplica {
     }
 
     /** Returns the stored records. The caller must not modify them. */
-    public RecordSet records() {
+    public IndexedRecordSet records() {
         return gossip.records();
     }
 
@@ -501,7 +501,7 @@ public final class RecordReplica {
                     clusterSet.onCorruption(scopes);
                 }
                 case Gossip.Send(var to, var message) -> send(to, message);
-                case Gossip.Rejected(var from, var cause, var detail) ->
+                case Gossip.InputRejected(var from, var cause, var detail) ->
                         effects.reject(from.toString(), cause, detail);
                 case Gossip.OwnVersionConflict(_, var version) -> {
                     own.raiseAbove(version); // records signed in the meantime must not reuse a
@@ -635,7 +635,7 @@ public final class RecordReplica {
      * Returns the higher of the reserved version and the highest stored version, in case the
      * reservation on disk is out of date.
      */
-    private RecordVersion highest(RecordSet stored, RecordVersion reserved) {
+    private RecordVersion highest(IndexedRecordSet stored, RecordVersion reserved) {
         var known = stored.highestVersion(self.signer().key());
         return known == null || known.compareTo(reserved) < 0 ? reserved : known;
     }

@@ -11,7 +11,7 @@ import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.PolicySnapshotBucket;
 import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.wire.MalformedRecordException;
-import io.selvedge.wire.PolicyCodec;
+import io.selvedge.wire.PolicyRecordCodec;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -44,7 +44,7 @@ public final class PolicyRecordPacker {
     private BucketedMap<String, PodIdentity> pods = BucketedMap.empty();
     private final SortedMap<Integer, PolicySnapshotIndex.Entry> entries = new TreeMap<>();
     private final SortedMap<String, PolicySnapshotBucket> buckets = new TreeMap<>();
-    private final PeerPodFilter peers = new PeerPodFilter();
+    private final ReferencedCloudPodFilter peers = new ReferencedCloudPodFilter();
 
     /**
      * The payloads of a policy snapshot.
@@ -103,7 +103,7 @@ public final class PolicyRecordPacker {
                 return null;
             }
             try {
-                policies.putAll(PolicyCodec.decode(data).policies());
+                policies.putAll(PolicyRecordCodec.decode(data).policies());
             } catch (MalformedRecordException _) {
                 return null;
             }
@@ -125,7 +125,7 @@ public final class PolicyRecordPacker {
         entries.remove(number);
         buckets.subMap(number + ".", number + "/").clear();
         byte[] data =
-                PolicyCodec.encode(
+                PolicyRecordCodec.encode(
                         new PolicySnapshotBucket.Content(
                                 policies.bucket(number),
                                 namespaces.bucket(number),
@@ -153,7 +153,7 @@ public final class PolicyRecordPacker {
     public static List<NodePods> nodePods(
             Map<String, PodIdentity> pods, Consumer<String> problems) {
         var sizes = new TreeMap<String, Integer>();
-        pods.forEach((id, pod) -> sizes.put(id, PolicyCodec.size(pod)));
+        pods.forEach((id, pod) -> sizes.put(id, PolicyRecordCodec.size(pod)));
         int count = 1;
         long total = sizes.values().stream().mapToLong(size -> size).sum();
         while (count < NodePods.MAX_PARTS

@@ -11,12 +11,12 @@ import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import io.selvedge.wire.MalformedRecordException;
-import io.selvedge.wire.PolicyCodec;
+import io.selvedge.wire.PolicyRecordCodec;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -104,7 +104,7 @@ final class PolicySnapshotReader {
 
     /** Adopts the snapshot that an earlier run saved, if an authority of this fabric signed it. */
     void restore(List<SignedRecord> saved, View view) {
-        var records = new RecordSet(saved);
+        var records = new IndexedRecordSet(saved);
         var writers = saved.stream().map(each -> each.header().writer()).distinct();
         adoptFirstComplete(records, writers.filter(view::isAuthority).toList());
         saved.forEach(each -> removed.add(each.hash()));
@@ -112,7 +112,7 @@ final class PolicySnapshotReader {
         added.clear();
     }
 
-    void read(RecordSet stored, List<RecordPublicKey> authorities) {
+    void read(IndexedRecordSet stored, List<RecordPublicKey> authorities) {
         if (indexChanged) {
             selectTarget(stored, authorities);
             changedScopes.addAll(Scope.OfService.SHARDS);
@@ -142,17 +142,18 @@ final class PolicySnapshotReader {
     }
 
     /** Returns the difference between the saved records and those of the current snapshot. */
-    PolicyReader.@Nullable SnapshotChange drainUnsaved() {
+    TrustedPolicyReader.@Nullable SnapshotChange drainUnsaved() {
         if (added.isEmpty() && removed.isEmpty()) {
             return null;
         }
-        var change = new PolicyReader.SnapshotChange(List.copyOf(added), List.copyOf(removed));
+        var change =
+                new TrustedPolicyReader.SnapshotChange(List.copyOf(added), List.copyOf(removed));
         added.clear();
         removed.clear();
         return change;
     }
 
-    private void selectTarget(RecordSet stored, List<RecordPublicKey> authorities) {
+    private void selectTarget(IndexedRecordSet stored, List<RecordPublicKey> authorities) {
         var writer =
                 authorities.stream()
                         .filter(key -> !stored.records(indexSlot(key)).isEmpty())
@@ -189,9 +190,9 @@ final class PolicySnapshotReader {
                 writer);
     }
 
-    private @Nullable Index index(RecordSet stored, RecordPublicKey writer) {
+    private @Nullable Index index(IndexedRecordSet stored, RecordPublicKey writer) {
         var records = stored.records(indexSlot(writer));
-        if (PolicyReader.payload(records) instanceof PolicySnapshotIndex index) {
+        if (TrustedPolicyReader.payload(records) instanceof PolicySnapshotIndex index) {
             return new Index(records.getFirst(), index);
         }
         if (!records.isEmpty()) {
@@ -200,7 +201,7 @@ final class PolicySnapshotReader {
         return null;
     }
 
-    private void adoptFirstComplete(RecordSet stored, List<RecordPublicKey> writers) {
+    private void adoptFirstComplete(IndexedRecordSet stored, List<RecordPublicKey> writers) {
         for (var writer : writers) {
             var index = index(stored, writer);
             if (index != null && tryAdopt(stored, index, _ -> true)) {
@@ -209,7 +210,7 @@ final class PolicySnapshotReader {
         }
     }
 
-    private boolean tryAdopt(RecordSet stored, Index index, Predicate<Scope> changed) {
+    private boolean tryAdopt(IndexedRecordSet stored, Index index, Predicate<Scope> changed) {
         var inUse =
                 current != null && current.writer().equals(index.writer())
                         ? current.payload().buckets()
@@ -281,7 +282,10 @@ final class PolicySnapshotReader {
 
     /** Returns a bucket, or null if its stored parts do not have the expected content. */
     private @Nullable Bucket bucket(
-            RecordSet stored, RecordPublicKey writer, int number, PolicySnapshotIndex.Entry entry) {
+            IndexedRecordSet stored,
+            RecordPublicKey writer,
+            int number,
+            PolicySnapshotIndex.Entry entry) {
         var records = new ArrayList<SignedRecord>();
         var pieces = new ArrayList<Bytes>();
         for (int part = 0; part < entry.parts(); part++) {
@@ -289,7 +293,7 @@ final class PolicySnapshotReader {
             var found =
                     stored.records(
                             new RecordSlot(key.scope(), key.type(), key.subject(cluster), writer));
-            if (!(PolicyReader.payload(found) instanceof PolicySnapshotBucket payload)) {
+            if (!(TrustedPolicyReader.payload(found) instanceof PolicySnapshotBucket payload)) {
                 return null;
             }
             records.addAll(found);
@@ -300,7 +304,7 @@ final class PolicySnapshotReader {
             return null;
         }
         try {
-            var content = PolicyCodec.decode(data);
+            var content = PolicyRecordCodec.decode(data);
             if (Stream.of(
                             content.policies().keySet(),
                             content.namespaces().keySet(),

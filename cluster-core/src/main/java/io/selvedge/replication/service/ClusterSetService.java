@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.service;
 
-import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.service.GlobalService.ExportedEndpoint;
 import io.selvedge.replication.service.GlobalService.Exporter;
@@ -55,7 +55,7 @@ public record ClusterSetService(List<Exporter> exporters) {
      */
     public record Conflict(String reason, String message) {}
 
-    static ClusterSetExport exportOf(Exporter exporter) {
+    static ServiceExportSettings exportOf(Exporter exporter) {
         return Objects.requireNonNull(
                 exporter.spec().options().export(), "the Service has no ServiceExport");
     }
@@ -78,7 +78,7 @@ public record ClusterSetService(List<Exporter> exporters) {
     }
 
     /** Returns the oldest export, whose properties apply to all clusters. */
-    public ClusterSetExport oldest() {
+    public ServiceExportSettings oldest() {
         return exportOf(exporters.getFirst());
     }
 

@@ -114,9 +114,9 @@ public record GlobalService(List<Exporter> exporters) {
      *
      * @param clusters the cluster that has precedence, followed by the clusters that differ from it
      */
-    public record Conflict(Kind kind, List<String> clusters, String message) {
+    public record Conflict(ConflictKind kind, List<String> clusters, String message) {
         /** The property in which the exporters differ. */
-        public enum Kind {
+        public enum ConflictKind {
             TYPE,
             PORT
         }
@@ -203,12 +203,12 @@ public record GlobalService(List<Exporter> exporters) {
     public List<Conflict> conflicts() {
         return Stream.of(
                         conflict(
-                                Conflict.Kind.TYPE,
+                                Conflict.ConflictKind.TYPE,
                                 exporters,
                                 Exporter::type,
                                 "Only the clusters with the first type serve the shared name; use the same type in all clusters"),
                         conflict(
-                                Conflict.Kind.PORT,
+                                Conflict.ConflictKind.PORT,
                                 merged(),
                                 Exporter::describePorts,
                                 "Each port leads only to the clusters that have it; use the same ports in all clusters"))
@@ -217,7 +217,7 @@ public record GlobalService(List<Exporter> exporters) {
     }
 
     private static Optional<Conflict> conflict(
-            Conflict.Kind kind,
+            Conflict.ConflictKind kind,
             List<Exporter> among,
             Function<Exporter, String> property,
             String effect) {
@@ -242,7 +242,9 @@ public record GlobalService(List<Exporter> exporters) {
                                 listed.stream().map(Exporter::cluster).toList(),
                                 "The %s of Service %s differ: %s. %s."
                                         .formatted(
-                                                kind == Conflict.Kind.TYPE ? "types" : "ports",
+                                                kind == Conflict.ConflictKind.TYPE
+                                                        ? "types"
+                                                        : "ports",
                                                 first.spec().id(),
                                                 differences,
                                                 effect)));

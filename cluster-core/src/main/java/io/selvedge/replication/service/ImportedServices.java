@@ -37,10 +37,10 @@ public final class ImportedServices {
     /** The name of the own cluster, which {@link #clusterSet} lacks outside a cluster set. */
     private final String self;
 
-    private final SortedMap<String, Source> sources = new TreeMap<>();
+    private final SortedMap<String, SelectedExportCopy> sources = new TreeMap<>();
 
     /** The chosen copy of a partner's exports. */
-    private record Source(
+    private record SelectedExportCopy(
             TrustedMemberCluster cluster, TrustedServices services, boolean reachable) {}
 
     /**
@@ -86,7 +86,7 @@ public final class ImportedServices {
                             .orElse(copies.firstKey());
             sources.put(
                     name,
-                    new Source(
+                    new SelectedExportCopy(
                             partner,
                             exports.of(name, connector),
                             usable.stream().anyMatch(routes -> routes.reaches(name))));

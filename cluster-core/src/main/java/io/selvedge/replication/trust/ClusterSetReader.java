@@ -64,7 +64,7 @@ final class ClusterSetReader {
                 RemoteCidrLimits.of(settings, membership.allowedCidrs(), membership.nodeCidrs());
     }
 
-    static ClusterSetRules read(
+    static ClusterSetRecordAccessRules read(
             Map<Scope, List<DecodedRecord>> stored,
             RecordPublicKey root,
             TrustedAuthorities trust,
@@ -73,7 +73,7 @@ final class ClusterSetReader {
                 UnresolvedAuthorityPayload.first(
                         ClusterSetMembership.class, stored.getOrDefault(FABRIC, List.of()), trust);
         if (settings == null || membership == null) {
-            return ClusterSetRules.NONE;
+            return ClusterSetRecordAccessRules.NONE;
         }
         var reader = new ClusterSetReader(stored, settings.payload(), membership.payload());
         // This cluster's own authority has listed these CIDRs, so they were allowed at that time.
@@ -90,9 +90,10 @@ final class ClusterSetReader {
                                 Cidr.merged(reader.remoteCidrs),
                                 new TreeMap<>());
         var owner =
-                new ClusterSetRules.LocalCluster(
+                new ClusterSetRecordAccessRules.LocalCluster(
                         settings.payload().cluster(), membership.payload(), reader.limits);
-        return new ClusterSetRules(clusterSet, trust, owner, reader.admitted, reader.authorities);
+        return new ClusterSetRecordAccessRules(
+                clusterSet, trust, owner, reader.admitted, reader.authorities);
     }
 
     private ClusterSetView read(ClusterSetMembership membership, RecordPublicKey root) {

@@ -6,7 +6,7 @@ import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Endpoint;
-import io.selvedge.model.Payload.Observation;
+import io.selvedge.model.Payload.ObservedNatEndpoint;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -31,7 +31,7 @@ record PeerEndpoints(PersistentSortedMap<Subject, Location> locations) {
     /** The network location of one node. */
     record Location(
             @Nullable TrustedPayload<Endpoint> endpoint,
-            @Nullable TrustedPayload<Observation> observation,
+            @Nullable TrustedPayload<ObservedNatEndpoint> observation,
             @Nullable TrustedPayload<NatMapping> mapping,
             @Nullable TrustedPayload<ActiveConnectors> connectors) {
         static final Location UNKNOWN = new Location(null, null, null, null);
@@ -107,7 +107,7 @@ record PeerEndpoints(PersistentSortedMap<Subject, Location> locations) {
                 : TrustedPayload.of(kind.cast(newest.payload()), node, newest.header().version());
     }
 
-    private static @Nullable TrustedPayload<Observation> observationOf(
+    private static @Nullable TrustedPayload<ObservedNatEndpoint> observationOf(
             Subject node,
             List<DecodedRecord> records,
             @Nullable TrustedPayload<ActiveConnectors> active,
@@ -118,9 +118,9 @@ record PeerEndpoints(PersistentSortedMap<Subject, Location> locations) {
                                 active != null && !active.payload().connectors().contains(each))
                         .thenComparing(Comparator.naturalOrder());
         Subject first = null;
-        TrustedPayload<Observation> trusted = null;
+        TrustedPayload<ObservedNatEndpoint> trusted = null;
         for (var record : records) {
-            if (record.payload() instanceof Observation observation
+            if (record.payload() instanceof ObservedNatEndpoint observation
                     && !overlay.covers(observation.address())) {
                 var author = author(record, node, grants);
                 var grant = author == null ? null : grants.trusted(author);

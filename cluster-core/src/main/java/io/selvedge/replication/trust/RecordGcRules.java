@@ -23,10 +23,11 @@ import java.util.Collection;
  */
 public final class RecordGcRules {
     private final TrustedAuthorities trust;
-    private final Rosters rosters;
+    private final LiveRecordRosters rosters;
     private final boolean nodeRemoved;
 
-    private RecordGcRules(TrustedAuthorities trust, Rosters rosters, boolean nodeRemoved) {
+    private RecordGcRules(
+            TrustedAuthorities trust, LiveRecordRosters rosters, boolean nodeRemoved) {
         this.trust = trust;
         this.rosters = rosters;
         this.nodeRemoved = nodeRemoved;
@@ -34,17 +35,17 @@ public final class RecordGcRules {
 
     static RecordGcRules forScope(
             Scope scope, Collection<DecodedRecord> records, TrustedAuthorities trust) {
-        var rosters = Rosters.of(records);
+        var rosters = LiveRecordRosters.of(records);
         boolean nodeRemoved =
                 scope instanceof Scope.OfNode(var node)
                         && rosters.lookUp(RecordType.NODE_GRANT, node, trust::isActiveAuthority)
-                                == Rosters.LookupResult.NO
+                                == LiveRecordRosters.LookupResult.NO
                         && records.stream().noneMatch(each -> isLiveGrant(each, rosters, trust));
         return new RecordGcRules(trust, rosters, nodeRemoved);
     }
 
     private static boolean isLiveGrant(
-            DecodedRecord record, Rosters rosters, TrustedAuthorities trust) {
+            DecodedRecord record, LiveRecordRosters rosters, TrustedAuthorities trust) {
         return record.payload() instanceof NodeGrant
                 && record.header().scope().equals(new Scope.OfNode(record.header().subject()))
                 && trust.isActiveAuthority(record.header().writer())

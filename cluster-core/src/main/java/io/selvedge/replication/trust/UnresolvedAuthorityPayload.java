@@ -31,7 +31,7 @@ record UnresolvedAuthorityPayload<P extends Payload>(
      */
     static <P extends Payload> @Nullable UnresolvedAuthorityPayload<P> first(
             Class<P> kind, Collection<DecodedRecord> scope, TrustedAuthorities trust) {
-        var rosters = Rosters.of(scope);
+        var rosters = LiveRecordRosters.of(scope);
         UnresolvedAuthorityPayload<P> first = null;
         for (var record : scope) {
             var priority = kind.isInstance(record.payload()) ? trust.priority(record) : null;

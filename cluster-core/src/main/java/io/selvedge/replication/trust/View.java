@@ -11,7 +11,7 @@ import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.Endpoint;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Payload.Observation;
+import io.selvedge.model.Payload.ObservedNatEndpoint;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.RecordPublicKey;
@@ -53,7 +53,7 @@ public final class View {
     private final GrantIndex grants;
     private final PersistentSortedMap<String, TrustedPayload<Community>> communities;
     private final PeerEndpoints endpoints;
-    private final ClusterSetRules clusterSet;
+    private final ClusterSetRecordAccessRules clusterSet;
 
     private View(
             RecordPublicKey root,
@@ -63,7 +63,7 @@ public final class View {
             GrantIndex grants,
             PersistentSortedMap<String, TrustedPayload<Community>> communities,
             PeerEndpoints endpoints,
-            ClusterSetRules clusterSet) {
+            ClusterSetRecordAccessRules clusterSet) {
         this.root = root;
         this.stored = stored;
         this.trust = trust;
@@ -243,14 +243,14 @@ public final class View {
      * Returns the rules for the scopes that span clusters. The object changes as {@link
      * #clusterSet} does.
      */
-    public ClusterSetRules clusterSetRules() {
+    public ClusterSetRecordAccessRules clusterSetRules() {
         return clusterSet;
     }
 
     /**
      * Returns this view with the cluster set of an earlier view. The result must not be updated.
      */
-    public View withClusterSet(ClusterSetRules earlier) {
+    public View withClusterSet(ClusterSetRecordAccessRules earlier) {
         return new View(root, stored, trust, settings, grants, communities, endpoints, earlier);
     }
 
@@ -316,7 +316,7 @@ public final class View {
         return endpoints.of(node).endpoint();
     }
 
-    public @Nullable TrustedPayload<Observation> observation(Subject node) {
+    public @Nullable TrustedPayload<ObservedNatEndpoint> observation(Subject node) {
         return endpoints.of(node).observation();
     }
 

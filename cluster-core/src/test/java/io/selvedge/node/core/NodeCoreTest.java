@@ -16,7 +16,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeEffect.ReconcileKind;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
@@ -61,7 +61,7 @@ class NodeCoreTest {
         assertThat(core.on(new NodeInput.ViewUpdated(pair)))
                 .contains(
                         new NodeEffect.Reconcile(plan(pair), ReconcileKind.CHANGE),
-                        new NodeEffect.UpdateView(pair));
+                        new NodeEffect.UpdateReportingView(pair));
         assertThat(core.desiredPlan()).isEqualTo(plan(pair));
         assertThat(core.appliedPlan()).isNull();
     }
@@ -220,7 +220,9 @@ class NodeCoreTest {
                         Backoff.between(SECOND, INTERVAL));
         failingCore.on(new NodeInput.ViewUpdated(pair));
         assertThat(failingCore.on(new NodeInput.ViewUpdated(three)))
-                .contains(new NodeEffect.SetPlanningFault(bug), new NodeEffect.UpdateView(three));
+                .contains(
+                        new NodeEffect.SetPlanningFault(bug),
+                        new NodeEffect.UpdateReportingView(three));
         assertThat(failingCore.desiredPlan()).isEqualTo(plan(pair));
         assertThat(failingCore.on(new NodeInput.ViewUpdated(alone)))
                 .contains(new NodeEffect.SetPlanningFault(null));
@@ -236,7 +238,7 @@ class NodeCoreTest {
                 .containsExactlyInAnyOrder(
                         new NodeEffect.UpdatePaths(plan(pair)),
                         new NodeEffect.BindFabricAddress(Fabrics.fabricAddress(1)),
-                        new NodeEffect.UpdateView(pair),
+                        new NodeEffect.UpdateReportingView(pair),
                         reach(Fabrics.subject(2)));
     }
 
@@ -268,7 +270,7 @@ class NodeCoreTest {
                         4500,
                         Duration.ZERO,
                         List.of());
-        var observed = new ObservedPaths(List.of(sa), List.of(), new TreeSet<>());
+        var observed = new IkeSaAndRouteSnapshot(List.of(sa), List.of(), new TreeSet<>());
         assertThat(connector.on(new NodeInput.PathsObserved(plan, observed, new TreeMap<>())))
                 .containsExactly(
                         new NodeEffect.SetObservedEndpoints(
@@ -296,7 +298,7 @@ class NodeCoreTest {
         var other = record("b", 1);
         var latest = record("a", 2);
         for (var update : List.of(old, other, latest)) {
-            assertThat(core.on(new NodeInput.RecordsPublished(List.of(update))))
+            assertThat(core.on(new NodeInput.AuthorityRecordsPublished(List.of(update))))
                     .containsExactly(new NodeEffect.PublishAuthorityRecords(List.of(update)));
         }
         assertThat(core.on(new NodeInput.RepublishDue()))
@@ -330,7 +332,7 @@ class NodeCoreTest {
                 new PeerPath("node2", state, type, List.of(), List.of(), 0, PeerPath.Details.NONE);
         return new NodeInput.PathsObserved(
                 plan,
-                new ObservedPaths(List.of(), List.of(), new TreeSet<>()),
+                new IkeSaAndRouteSnapshot(List.of(), List.of(), new TreeSet<>()),
                 new TreeMap<>(Map.of("node2", path)));
     }
 

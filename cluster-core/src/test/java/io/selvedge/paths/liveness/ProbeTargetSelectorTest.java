@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
@@ -59,7 +59,7 @@ class ProbeTargetSelectorTest {
                                 Map.of("line", List.of(1, 2)))));
     }
 
-    private static ObservedPaths tunnel(int self, long in, long out) {
+    private static IkeSaAndRouteSnapshot tunnel(int self, long in, long out) {
         var peer = Objects.requireNonNull(plan(self).peers().get(Fabrics.subject(3 - self)));
         var connection = Objects.requireNonNull(peer.connection());
         var sa =
@@ -82,6 +82,6 @@ class ProbeTargetSelectorTest {
                                         "c2",
                                         in,
                                         out)));
-        return new ObservedPaths(List.of(), List.of(sa), new TreeSet<>());
+        return new IkeSaAndRouteSnapshot(List.of(), List.of(sa), new TreeSet<>());
     }
 }

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.ActiveConnectors;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PathAction;
-import io.selvedge.paths.liveness.ConnectorMonitor;
+import io.selvedge.paths.liveness.ConnectorFailureDetector;
 import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.sa.ConnectorSaManager;
 import io.selvedge.plan.ConnectorRanker;
@@ -209,7 +209,7 @@ class ConnectorFailoverTest {
         var edge = settled();
         run(
                 edge,
-                (ConnectorMonitor.MISS_THRESHOLD - 2) * FakeEdge.STEP,
+                (ConnectorFailureDetector.MISS_THRESHOLD - 2) * FakeEdge.STEP,
                 ALL,
                 edge.preferred()::equals);
         var count = new AtomicInteger();
@@ -225,7 +225,7 @@ class ConnectorFailoverTest {
     void ignoresLossesFromBeforeOtherConnectorReturned() {
         var stayed = Fabrics.underlay(0);
         var returned = Fabrics.underlay(SECOND);
-        var monitor = new ConnectorMonitor();
+        var monitor = new ConnectorFailureDetector();
         monitor.setConnectors(Set.of(stayed));
         monitor.answered(stayed, 0);
         IntStream.range(0, 15).forEach(at -> monitor.missed(stayed, at));
@@ -249,11 +249,11 @@ class ConnectorFailoverTest {
     void burstOfDelayedRepliesDoesNotFaultOtherConnector() {
         var healthy = Fabrics.underlay(0);
         var slow = Fabrics.underlay(SECOND);
-        var monitor = new ConnectorMonitor();
+        var monitor = new ConnectorFailureDetector();
         monitor.setConnectors(Set.of(healthy, slow));
         monitor.answered(healthy, 0);
 
-        IntStream.rangeClosed(0, ConnectorMonitor.MISS_THRESHOLD)
+        IntStream.rangeClosed(0, ConnectorFailureDetector.MISS_THRESHOLD)
                 .forEach(late -> monitor.answered(slow, 40 + late));
 
         assertThat(monitor.fault(healthy)).isNull();
@@ -337,7 +337,7 @@ class ConnectorFailoverTest {
         var active = Fabrics.plan(0, Fabrics.view(records));
         records.add(Fabrics.selfRecord(1, new ActiveConnectors(List.of(subject(SECOND)))));
         var failedOver = Fabrics.plan(0, Fabrics.view(records));
-        LongFunction<ObservedPaths> observe =
+        LongFunction<IkeSaAndRouteSnapshot> observe =
                 packets -> observe(active, fromEdge(active, 1, packets, true));
 
         var logic = new PathSelector(new ProbeReplyLog());
@@ -355,7 +355,7 @@ class ConnectorFailoverTest {
                                 .actions())
                 .anyMatch(PathAction.Terminate.class::isInstance);
 
-        var nothing = new ObservedPaths(List.of(), List.of(), new TreeSet<>());
+        var nothing = new IkeSaAndRouteSnapshot(List.of(), List.of(), new TreeSet<>());
         assertThat(logic.step(failedOver, nothing, 20_000).routes().keySet())
                 .anyMatch(route -> route.startsWith("route " + Fabrics.pods(1) + " table 219"));
         assertThat(logic.step(active, nothing, 21_000).routes())
@@ -369,7 +369,7 @@ class ConnectorFailoverTest {
         var logic = new PathSelector(new ProbeReplyLog());
         var clock = new AtomicLong();
         var reconnected = fromEdge(plan, 2, 1, false);
-        Function<ObservedPaths, List<Long>> deleted =
+        Function<IkeSaAndRouteSnapshot, List<Long>> deleted =
                 observed ->
                         logic
                                 .step(
@@ -395,8 +395,8 @@ class ConnectorFailoverTest {
                 .containsExactly(1L);
     }
 
-    private static ObservedPaths observe(Plan plan, IkeSa... sas) {
-        return new ObservedPaths(List.of(sas), List.of(), new TreeSet<>()).matchedTo(plan);
+    private static IkeSaAndRouteSnapshot observe(Plan plan, IkeSa... sas) {
+        return new IkeSaAndRouteSnapshot(List.of(sas), List.of(), new TreeSet<>()).matchedTo(plan);
     }
 
     /** Returns the connector's IKE SA with edge 1, with or without the transit CHILD_SA. */

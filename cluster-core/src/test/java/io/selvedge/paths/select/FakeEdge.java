@@ -6,7 +6,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathDecision;
 import io.selvedge.paths.liveness.ProbeReplyLog;
@@ -75,7 +75,7 @@ final class FakeEdge {
             last =
                     logic.step(
                             plan,
-                            new ObservedPaths(
+                            new IkeSaAndRouteSnapshot(
                                             List.copyOf(established.values()),
                                             List.of(),
                                             new TreeSet<>())

@@ -8,17 +8,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
-import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.UnderlayPrefixesAndRoutes;
 import io.selvedge.plan.Uplink;
 import io.selvedge.plan.UplinkChoice;
 import java.time.Duration;
@@ -110,7 +110,7 @@ class FallbackPathsTest {
         var observed = observe(Stream.of(established(0, true), established(1, true)));
         var moving =
                 new UplinkChoice(List.of(WIFI), List.of(WIFI, LTE), null, false, List.of())
-                        .applyTo(plan, HostNetwork.UNKNOWN);
+                        .applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN);
         assertThat(deletedPeers(logic.step(moving, observed.matchedTo(moving), 0).actions()))
                 .isEmpty();
 
@@ -121,7 +121,7 @@ class FallbackPathsTest {
                                 null,
                                 false,
                                 List.of(LTE.address()))
-                        .applyTo(plan, HostNetwork.UNKNOWN);
+                        .applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN);
         var decision = logic.step(plan, observed.matchedTo(plan), 1);
         assertThat(deletedPeers(decision.actions())).containsOnly(peer(0).name(), peer(1).name());
         assertThat(peer(1).connection())
@@ -168,10 +168,10 @@ class FallbackPathsTest {
                 Objects.requireNonNull(logic.paths().get(peer(2).name())).details().relay());
     }
 
-    private ObservedPaths observe(Stream<IkeSa> sas) {
+    private IkeSaAndRouteSnapshot observe(Stream<IkeSa> sas) {
         var all = sas.toList();
         Predicate<IkeSa> toConnector = each -> each.remoteId().equals(peer(0).name());
-        return new ObservedPaths(
+        return new IkeSaAndRouteSnapshot(
                         all.stream().filter(toConnector).toList(),
                         all.stream().filter(toConnector.negate()).toList(),
                         Collections.emptySortedSet())

@@ -6,7 +6,7 @@ import static io.selvedge.plan.Fabrics.subject;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.liveness.StaleSaDetector;
@@ -188,8 +188,8 @@ class IkeWorkersTest {
                                 : Stream.empty());
     }
 
-    private ObservedPaths observe(IkeSa... established) {
-        return new ObservedPaths(List.of(established), List.of(), new TreeSet<>())
+    private IkeSaAndRouteSnapshot observe(IkeSa... established) {
+        return new IkeSaAndRouteSnapshot(List.of(established), List.of(), new TreeSet<>())
                 .matchedTo(connector);
     }
 

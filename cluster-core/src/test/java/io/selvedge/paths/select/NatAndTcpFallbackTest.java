@@ -10,7 +10,7 @@ import io.selvedge.model.NatMapping;
 import io.selvedge.model.Payload;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathDecision;
 import io.selvedge.paths.StunResult;
@@ -98,8 +98,8 @@ class NatAndTcpFallbackTest {
      * Returns observed paths with established tunnels to the connector and the public edge, plus
      * the given IKE SAs.
      */
-    private static ObservedPaths observe(Plan plan, IkeSa... more) {
-        return new ObservedPaths(
+    private static IkeSaAndRouteSnapshot observe(Plan plan, IkeSa... more) {
+        return new IkeSaAndRouteSnapshot(
                 List.of(sa(plan, 0, IkeSa.State.ESTABLISHED)),
                 Stream.concat(Stream.of(sa(plan, 3, IkeSa.State.ESTABLISHED)), Stream.of(more))
                         .toList(),
@@ -238,13 +238,13 @@ class NatAndTcpFallbackTest {
         IntStream.range(0, 2 * FallbackEndpointDetector.REQUIRED_REPLIES)
                 .forEach(_ -> logic.onIkeProbeReply(endpoint, 9_500));
 
-        var nothing = new ObservedPaths(List.of(), List.of(), new TreeSet<>());
+        var nothing = new IkeSaAndRouteSnapshot(List.of(), List.of(), new TreeSet<>());
         assertThat(logic.step(plan, nothing, 9_600).udpBlocked()).isEmpty();
     }
 
     /** Runs ten seconds of IKE probes without any tunnel, and returns the last decision. */
     private PathDecision runProbes(Plan plan, long from, Predicate<IkeEndpoint> answers) {
-        var nothing = new ObservedPaths(List.of(), List.of(), new TreeSet<>());
+        var nothing = new IkeSaAndRouteSnapshot(List.of(), List.of(), new TreeSet<>());
         for (long now = from; now < from + 9_000; now += 1_000) {
             for (var probe : logic.step(plan, nothing, now).ikeProbeTargets()) {
                 if (answers.test(probe)) {

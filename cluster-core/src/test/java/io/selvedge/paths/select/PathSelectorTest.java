@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathAction.Initiate;
 import io.selvedge.paths.PathAction.Terminate;
@@ -128,7 +128,7 @@ class PathSelectorTest {
         var toConnector = peer(0).routes().stream().map(IpResource::key).toList();
         assertThat(toConnector).isNotEmpty();
         assertThat(step(direct, none(), 0).routes().keySet()).containsAll(toConnector);
-        var cutOff = logic.step(plan, new ObservedPaths(List.of(), direct, List.of()), 100);
+        var cutOff = logic.step(plan, new IkeSaAndRouteSnapshot(List.of(), direct, List.of()), 100);
         assertThat(cutOff.routes().keySet()).doesNotContainAnyElementsOf(toConnector);
     }
 
@@ -140,7 +140,7 @@ class PathSelectorTest {
     void usesConnectorTunnelWhenPlansDiffer() {
         var previous = other(1, "node0-" + keys(0) + "0123456789abcdef");
         for (var tunnel : List.of(previous, partial(1, connection(0)))) {
-            logic.step(plan, new ObservedPaths(List.of(tunnel), List.of(), List.of()), 0);
+            logic.step(plan, new IkeSaAndRouteSnapshot(List.of(tunnel), List.of(), List.of()), 0);
             assertThat(path(0))
                     .returns(PathType.DIRECT, PeerPath::type)
                     .returns(State.UP, PeerPath::state);
@@ -150,11 +150,12 @@ class PathSelectorTest {
     @Test
     void routesCommonPrefixesOverPartialTunnelOnceVerified() {
         var partialSas = List.of(partial(2, connection(2)));
-        logic.step(plan, new ObservedPaths(List.of(), partialSas, List.of()), 0);
+        logic.step(plan, new IkeSaAndRouteSnapshot(List.of(), partialSas, List.of()), 0);
         assertThat(path(2).state()).isNotEqualTo(State.UP);
         probes.answered(PEER, 0, 100);
         probes.answered(PEER, 0, 300);
-        var decision = logic.step(plan, new ObservedPaths(List.of(), partialSas, List.of()), 300);
+        var decision =
+                logic.step(plan, new IkeSaAndRouteSnapshot(List.of(), partialSas, List.of()), 300);
         assertThat(decision.routes().keySet())
                 .contains(
                         "route "
@@ -200,7 +201,12 @@ class PathSelectorTest {
         assertThat(limited.keySet()).isNotEmpty().allMatch(key -> key.endsWith(" mtu 1280"));
         logic.setPathMtu(PEER, 0);
         var installed = limited.values().stream().map(PlannedResource::resource).toList();
-        assertThat(toPeers(logic.step(plan, new ObservedPaths(relay, direct, installed), 60_000)))
+        assertThat(
+                        toPeers(
+                                logic.step(
+                                        plan,
+                                        new IkeSaAndRouteSnapshot(relay, direct, installed),
+                                        60_000)))
                 .containsOnlyKeys(routes());
     }
 
@@ -396,7 +402,10 @@ class PathSelectorTest {
         assertThat(routes()).hasSizeGreaterThan(1);
         assertThat(toPeers(step(List.of(previous(3)), first, 0))).containsOnlyKeys(first);
         assertThat(pathType()).as("the remaining prefixes use the relay").isEqualTo(PathType.RELAY);
-        logic.step(plan, new ObservedPaths(List.of(), List.of(previous(3)), installed(first)), 100);
+        logic.step(
+                plan,
+                new IkeSaAndRouteSnapshot(List.of(), List.of(previous(3)), installed(first)),
+                100);
         assertThat(pathType()).as("no relay is available").isEqualTo(PathType.DIRECT);
     }
 
@@ -510,7 +519,7 @@ class PathSelectorTest {
                 List.of(
                         sa(3, planned.name(), planned, template, 1),
                         sa(4, other, planned, template, 0));
-        var observed = new ObservedPaths(List.of(), tunnels, List.of());
+        var observed = new IkeSaAndRouteSnapshot(List.of(), tunnels, List.of());
         var first = logic.step(peers, observed, 0);
         assertThat(deletions(first)).isEmpty();
         assertThat(first.actions())
@@ -562,7 +571,7 @@ class PathSelectorTest {
         var planned = Objects.requireNonNull(peer.connection());
         for (int round = 1; round <= 5; round++) {
             var sas = List.of(up(2, planned, round), up(5, planned, round));
-            var observed = new ObservedPaths(List.of(), sas, List.of());
+            var observed = new IkeSaAndRouteSnapshot(List.of(), sas, List.of());
 
             assertThat(logic.step(responder, observed, round * 10_000L).actions())
                     .allMatch(Initiate.class::isInstance);
@@ -603,7 +612,7 @@ class PathSelectorTest {
     }
 
     private PathDecision step(List<IkeSa> tunnels, SortedSet<String> routes, long now) {
-        return logic.step(plan, new ObservedPaths(relay, tunnels, installed(routes)), now);
+        return logic.step(plan, new IkeSaAndRouteSnapshot(relay, tunnels, installed(routes)), now);
     }
 
     /** Returns the planned routes that have the given keys. */
@@ -615,7 +624,8 @@ class PathSelectorTest {
     }
 
     private List<PathAction> actions(List<IkeSa> connectors, List<IkeSa> peers, long now) {
-        return logic.step(plan, new ObservedPaths(connectors, peers, List.of()), now).actions();
+        return logic.step(plan, new IkeSaAndRouteSnapshot(connectors, peers, List.of()), now)
+                .actions();
     }
 
     private PathDecision relayAnswers(int times) {

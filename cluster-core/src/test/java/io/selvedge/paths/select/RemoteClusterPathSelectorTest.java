@@ -13,7 +13,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.RemoteClusterRoutes.State;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.RemoteClusterPath;
 import io.selvedge.paths.RemoteClusterPathDecision;
@@ -80,7 +80,7 @@ class RemoteClusterPathSelectorTest {
                 List.of(child));
     }
 
-    private ObservedPaths observed() {
+    private IkeSaAndRouteSnapshot observed() {
         var sas = new ArrayList<IkeSa>();
         plan.clusterPaths().tunnels().stream()
                 .filter(each -> !withoutSa.contains(each.address()))
@@ -93,7 +93,7 @@ class RemoteClusterPathSelectorTest {
                                 sa(
                                         each.address().toBigInteger().longValue(),
                                         Objects.requireNonNull(each.connection()))));
-        return new ObservedPaths(sas, List.of(), new TreeSet<>());
+        return new IkeSaAndRouteSnapshot(sas, List.of(), new TreeSet<>());
     }
 
     private RemoteClusterPathDecision step() {

@@ -13,7 +13,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathDecision;
 import io.selvedge.paths.liveness.ProbeReplyLog;
@@ -130,7 +130,8 @@ class RemoteEdgePathsTest {
         }
         var relays = List.of(sa(1, relay, IkeSa.State.ESTABLISHED, true, children));
         var decision =
-                logic.step(plan, new ObservedPaths(relays, sas, routes).matchedTo(plan), now);
+                logic.step(
+                        plan, new IkeSaAndRouteSnapshot(relays, sas, routes).matchedTo(plan), now);
         now += 200;
         routes = decision.routes().values().stream().map(each -> each.resource()).toList();
         for (var action : decision.actions()) {

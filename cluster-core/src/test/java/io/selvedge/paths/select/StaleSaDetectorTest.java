@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathAction.Terminate;
 import io.selvedge.paths.PathDecision;
@@ -140,7 +140,7 @@ class StaleSaDetectorTest {
         int driftChecks = 0;
         for (int second = 0; second < 60; second++) {
             now += 1_000;
-            var observed = new ObservedPaths(List.of(), List.of(), new TreeSet<>());
+            var observed = new IkeSaAndRouteSnapshot(List.of(), List.of(), new TreeSet<>());
             driftChecks += logic.step(plan, observed, now).driftSuspected() ? 1 : 0;
         }
         assertThat(driftChecks).as("about one check every eight seconds").isBetween(6, 8);
@@ -159,7 +159,7 @@ class StaleSaDetectorTest {
 
     private PathDecision step(IkeSa tunnel) {
         return logic.step(
-                plan, new ObservedPaths(List.of(tunnel), List.of(), new TreeSet<>()), now);
+                plan, new IkeSaAndRouteSnapshot(List.of(tunnel), List.of(), new TreeSet<>()), now);
     }
 
     private IkeSa tunnel(IkeSa.State state, long in) {

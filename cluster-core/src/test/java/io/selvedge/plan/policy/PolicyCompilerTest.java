@@ -109,7 +109,12 @@ class PolicyCompilerTest {
                     i % 2 == 0
                             ? new PodSelector(LabelSelector.ALL, labels)
                             : PodSelector.inNamespace("y", labels);
-            put(policy("x", "p" + i, INGRESS, rule(ACCEPT, new NetworkPolicy.Peer.Pods(peers))));
+            put(
+                    policy(
+                            "x",
+                            "p" + i,
+                            INGRESS,
+                            rule(ACCEPT, new NetworkPolicy.Peer.PodSelectorPeer(peers))));
         }
 
         lookups.set(0);
@@ -134,7 +139,7 @@ class PolicyCompilerTest {
         policies.put(policy.id(), policy);
     }
 
-    private PolicyChange update() {
+    private CompiledPolicyDelta update() {
         return compiler.update(inputs(snapshot()));
     }
 

@@ -28,7 +28,7 @@ import io.selvedge.model.NetworkPolicy.Port;
 import io.selvedge.model.NetworkPolicy.Rule;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.plan.policy.PolicyConnection.End;
-import io.selvedge.plan.policy.PolicyConnection.EndRelation;
+import io.selvedge.plan.policy.PolicyConnection.ExemptionReason;
 import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +65,8 @@ class PolicyEvaluatorTest {
 
     @Test
     void portRangeIsInclusiveAndOpensOneProtocol() {
-        var evaluator = with(policy("y", "p", INGRESS, allowPort(new Port.Range(TCP, 80, 82))));
+        var evaluator =
+                with(policy("y", "p", INGRESS, allowPort(new Port.NumericPortRange(TCP, 80, 82))));
         assertThat(IntStream.range(78, 85).filter(p -> evaluator.allows(tcp(CLIENT, SERVER, p))))
                 .containsExactly(80, 81, 82);
         assertThat(evaluator.allows(new PolicyConnection(CLIENT, SERVER, SCTP, 80))).isFalse();
@@ -74,7 +75,8 @@ class PolicyEvaluatorTest {
 
     @Test
     void namedPortIsResolvedOnTheServerAlsoForEgress() {
-        var evaluator = with(policy("x", "p", EGRESS, allowPort(new Port.Named(TCP, "http"))));
+        var evaluator =
+                with(policy("x", "p", EGRESS, allowPort(new Port.NamedContainerPort(TCP, "http"))));
         assertThat(evaluator.allows(HTTP)).isTrue();
         assertThat(evaluator.allows(tcp(CLIENT, SERVER, 81))).isFalse();
         assertThat(evaluator.allows(tcp(CLIENT, HOST, 80))).isFalse();
@@ -92,16 +94,17 @@ class PolicyEvaluatorTest {
 
     @Test
     void emptySelectorMatchesUnknownPodsButNoHosts() {
-        var evaluator = with(policy("y", "p", INGRESS, rule(ACCEPT, new Peer.Pods(ALL_PODS))));
+        var evaluator =
+                with(policy("y", "p", INGRESS, rule(ACCEPT, new Peer.PodSelectorPeer(ALL_PODS))));
         assertThat(evaluator.allows(tcp(UNKNOWN, SERVER, 80))).isTrue();
         assertThat(evaluator.allows(tcp(HOST, SERVER, 80))).isFalse();
     }
 
     @Test
     void onlyClusterPoliciesDenyTheOwnNodeAndOnlyAsServer() {
-        var toNode = new PolicyConnection(CLIENT, HOST, TCP, 53, EndRelation.TO_OWN_NODE);
-        var fromNode = new PolicyConnection(HOST, SERVER, TCP, 80, EndRelation.FROM_OWN_NODE);
-        var hairpin = new PolicyConnection(SERVER, SERVER, TCP, 80, EndRelation.SAME_POD);
+        var toNode = new PolicyConnection(CLIENT, HOST, TCP, 53, ExemptionReason.TO_OWN_NODE);
+        var fromNode = new PolicyConnection(HOST, SERVER, TCP, 80, ExemptionReason.FROM_OWN_NODE);
+        var hairpin = new PolicyConnection(SERVER, SERVER, TCP, 80, ExemptionReason.SAME_POD);
         assertThat(with(policy("x", "isolate", EGRESS)).allows(toNode)).isTrue();
         assertThat(with(clusterPolicy(ADMIN, 1, EGRESS, rule(DENY))).allows(toNode)).isFalse();
         assertThat(with(clusterPolicy(BASELINE, 1, EGRESS, rule(DENY))).allows(toNode)).isFalse();
@@ -125,7 +128,7 @@ class PolicyEvaluatorTest {
 
     @Test
     void unsupportedPeerFailsClosed() {
-        var peer = new Peer.Unsupported("domainNames");
+        var peer = new Peer.UnsupportedPeer("domainNames");
         assertThat(with(admin(1, rule(ACCEPT, peer)), ISOLATE).allows(HTTP)).isFalse();
         assertThat(with(admin(1, rule(ACCEPT, peer))).allows(HTTP)).isTrue();
         assertThat(with(admin(1, rule(DENY, peer))).allows(HTTP)).isFalse();

@@ -45,12 +45,12 @@ final class PolicyExamples {
     }
 
     static Peer app(String namespace, String app) {
-        return new Peer.Pods(
+        return new Peer.PodSelectorPeer(
                 PodSelector.inNamespace(namespace, LabelSelector.of(Map.of("app", app))));
     }
 
     static Peer network(String cidr, String... except) {
-        return new Peer.Network(
+        return new Peer.CidrPeer(
                 Cidr.parse(cidr), new TreeSet<>(Stream.of(except).map(Cidr::parse).toList()));
     }
 

@@ -42,7 +42,7 @@ class PolicyProperties {
     void unknownLabelsNeverAllowMoreThanActualLabels(@ForAll long seed) {
         var world = new RandomPolicyWorld(seed);
         var random = new SplittableRandom(seed);
-        var resolver = PodResolver.of(world.inputs());
+        var resolver = PodByAddressResolver.of(world.inputs());
         var partial = PolicyEvaluator.of(world.snapshot());
         var complete = PolicyEvaluator.of(world.completeSnapshot());
         var addresses = RandomPolicyWorld.addresses(random.nextBoolean());

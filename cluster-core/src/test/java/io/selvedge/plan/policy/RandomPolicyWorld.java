@@ -303,21 +303,22 @@ public final class RandomPolicyWorld {
     private Peer peer() {
         int kind = random.nextInt(60);
         if (kind == 0) {
-            return new Peer.Unsupported("domainNames");
+            return new Peer.UnsupportedPeer("domainNames");
         }
         if (kind < 40) {
-            return new Peer.Pods(podSelector());
+            return new Peer.PodSelectorPeer(podSelector());
         }
         var cidr = pick(CIDRS);
         var inside = CIDRS.stream().filter(cidr::contains).toList();
-        return new Peer.Network(cidr, new TreeSet<>(some(2, () -> pick(inside))));
+        return new Peer.CidrPeer(cidr, new TreeSet<>(some(2, () -> pick(inside))));
     }
 
     private Port rulePort() {
         int first = port();
         return random.nextInt(3) > 0
-                ? new Port.Range(protocol(), first, first + random.nextInt(2))
-                : new Port.Named(random.nextBoolean() ? null : protocol(), pick(PORT_NAMES));
+                ? new Port.NumericPortRange(protocol(), first, first + random.nextInt(2))
+                : new Port.NamedContainerPort(
+                        random.nextBoolean() ? null : protocol(), pick(PORT_NAMES));
     }
 
     private PodSelector podSelector() {

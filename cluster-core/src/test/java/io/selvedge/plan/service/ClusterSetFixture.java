@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
-import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.testing.TestCluster;
 import java.util.List;
@@ -15,13 +15,13 @@ public final class ClusterSetFixture {
     private ClusterSetFixture() {}
 
     /** Returns an IPv4 export with the default policies and without metadata. */
-    public static ClusterSetExport export(long createdAt) {
+    public static ServiceExportSettings export(long createdAt) {
         return export(createdAt, false, "");
     }
 
-    public static ClusterSetExport export(
+    public static ServiceExportSettings export(
             long createdAt, boolean internalLocal, String trafficDistribution) {
-        return new ClusterSetExport(
+        return new ServiceExportSettings(
                 createdAt,
                 new TreeMap<>(),
                 new TreeMap<>(),
@@ -31,11 +31,11 @@ public final class ClusterSetFixture {
                 trafficDistribution);
     }
 
-    public static ClusterSetExport export(
+    public static ServiceExportSettings export(
             Map<String, String> labels,
             Map<String, String> annotations,
             Map<String, String> appProtocols) {
-        return new ClusterSetExport(
+        return new ServiceExportSettings(
                 1,
                 new TreeMap<>(labels),
                 new TreeMap<>(annotations),
@@ -50,7 +50,7 @@ public final class ClusterSetFixture {
     }
 
     /** Returns the Service with a ServiceExport and without the label of a global Service. */
-    public static ServiceSpec exported(ServiceSpec service, ClusterSetExport export) {
+    public static ServiceSpec exported(ServiceSpec service, ServiceExportSettings export) {
         return new ServiceSpec(
                         service.namespace(),
                         service.name(),
@@ -74,7 +74,7 @@ public final class ClusterSetFixture {
         var none = new TreeMap<String, String>();
         return exported(
                 GlobalServiceFixture.till(v4, v6),
-                new ClusterSetExport(1, none, none, none, List.of(families), false, ""));
+                new ServiceExportSettings(1, none, none, none, List.of(families), false, ""));
     }
 
     public static ServiceSpec asHeadless(ServiceSpec service) {

@@ -21,10 +21,10 @@ import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.Port;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.Planner;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.service.ExportReader;
 import io.selvedge.replication.service.TrustedExports;
+import io.selvedge.replication.service.TrustedServiceExportReader;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.View;
 import io.selvedge.testing.TestCluster;
@@ -239,7 +239,8 @@ public final class GlobalServiceFixture {
                                 new RecordVersion(1, 1),
                                 ExportedService.of(service, service.pods()));
         return Objects.requireNonNull(
-                new ExportReader().read(new RecordSet(List.of(record)), view.clusterSet()));
+                new TrustedServiceExportReader()
+                        .read(new IndexedRecordSet(List.of(record)), view.clusterSet()));
     }
 
     public ServiceDnsSnapshot snapshot(int node) {

@@ -38,13 +38,15 @@ class IncrementalInputsProperties {
         var changes = new RandomRecordChanges(RECORDS, NODES, seed);
         var planner = new IncrementalPlanner(Fabrics.subject(self), Fabrics.DEFAULTS);
         var view = Fabrics.view(RECORDS);
-        var before = EndpointLocality.of(view, planner.next(view), Map.of(), null);
+        var before = EndpointReachabilityView.of(view, planner.next(view), Map.of(), null);
         for (int i = 0; i < CHANGES; i++) {
             view = view.update(changes.change());
             var plan = planner.next(view);
-            var now = EndpointLocality.of(view, plan, Map.of(), before);
+            var now = EndpointReachabilityView.of(view, plan, Map.of(), before);
             if (now != null && before != null) {
-                var fresh = Objects.requireNonNull(EndpointLocality.of(view, plan, Map.of(), null));
+                var fresh =
+                        Objects.requireNonNull(
+                                EndpointReachabilityView.of(view, plan, Map.of(), null));
                 var changed = now.changedNodesSince(before, view.rewrittenSince(before.view()));
                 for (int node = 0; node < NODES; node++) {
                     assertThat(routeTo(node, now)).isEqualTo(routeTo(node, fresh));
@@ -57,13 +59,15 @@ class IncrementalInputsProperties {
         }
     }
 
-    private static boolean isLost(int node, EndpointLocality before, EndpointLocality now) {
+    private static boolean isLost(
+            int node, EndpointReachabilityView before, EndpointReachabilityView now) {
         return Fabrics.subject(node).equals(before.view().podCidrOwner(Fabrics.pods(node)))
-                && routeTo(node, before).reach() == EndpointLocality.Reachability.TUNNEL
-                && routeTo(node, now).reach() != EndpointLocality.Reachability.TUNNEL;
+                && routeTo(node, before).reach() == EndpointReachabilityView.Reachability.TUNNEL
+                && routeTo(node, now).reach() != EndpointReachabilityView.Reachability.TUNNEL;
     }
 
-    private static EndpointLocality.Route routeTo(int node, EndpointLocality locality) {
+    private static EndpointReachabilityView.Route routeTo(
+            int node, EndpointReachabilityView locality) {
         return locality.route(Fabrics.subject(node), Fabrics.pods(node).address(5));
     }
 

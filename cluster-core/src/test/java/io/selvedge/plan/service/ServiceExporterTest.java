@@ -38,7 +38,7 @@ class ServiceExporterTest {
 
     private final GlobalServiceFixture set = new GlobalServiceFixture();
     private final ServiceExporter exporter = new ServiceExporter(0);
-    private final Map<Subject, FlapDamping.ProbeResult> probes = new HashMap<>();
+    private final Map<Subject, PeerHealthFlapDamper.ProbeResult> probes = new HashMap<>();
     private Map<String, ServiceSpec> parts = Map.of();
 
     @Test
@@ -134,7 +134,8 @@ class ServiceExporterTest {
         set.export(BEIJING, till());
         assertThat(addresses(1)).isEmpty();
 
-        probes.put(BEIJING.subject(EDGE), new FlapDamping.ProbeResult(PathHealth.HEALTHY, 0));
+        probes.put(
+                BEIJING.subject(EDGE), new PeerHealthFlapDamper.ProbeResult(PathHealth.HEALTHY, 0));
         assertThat(addresses(2)).containsExactly("10.100.1.7");
         set.link(EDGE, DampedPeerState.State.DOWN);
         assertThat(addresses(3)).isEmpty();

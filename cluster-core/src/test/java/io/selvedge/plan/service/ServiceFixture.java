@@ -7,7 +7,7 @@ import static io.selvedge.replication.gossip.TestRecords.FIRST;
 import static io.selvedge.replication.gossip.TestRecords.node;
 
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalServicePods;
@@ -63,11 +63,11 @@ public final class ServiceFixture {
     private long sequence;
 
     public ServiceFixture() {
-        this(TestRecords.settings("beijing"), CloudToEdgePolicy.PODS_ONLY);
+        this(TestRecords.settings("beijing"), CloudToEdgeAccess.PODS_ONLY);
     }
 
     /** Creates the fixture with other settings, and with the given cloud access for node 1. */
-    ServiceFixture(Payload.FabricSettings settings, CloudToEdgePolicy access) {
+    ServiceFixture(Payload.FabricSettings settings, CloudToEdgeAccess access) {
         var records =
                 new ArrayList<>(
                         List.of(
@@ -78,14 +78,14 @@ public final class ServiceFixture {
                                         FABRIC,
                                         settings)));
         for (int number : NODES) {
-            var grant = grant(number, number == 1 ? access : CloudToEdgePolicy.PODS_ONLY);
+            var grant = grant(number, number == 1 ? access : CloudToEdgeAccess.PODS_ONLY);
             records.add(TestRecords.granted(FIRST, number, grant));
         }
         view = View.of(records, TestRecords.ROOT);
         community(1, 2, 16, 17, 18);
     }
 
-    private static Payload.NodeGrant grant(int number, CloudToEdgePolicy access) {
+    private static Payload.NodeGrant grant(int number, CloudToEdgeAccess access) {
         var plain = TestRecords.grant(number);
         return new Payload.NodeGrant(
                 plain.name(),
@@ -224,9 +224,10 @@ public final class ServiceFixture {
                 services, view, Planner.plan(node(1), view, DEFAULTS), links, TrustedExports.NONE);
     }
 
-    EndpointLocality locality() {
+    EndpointReachabilityView locality() {
         return Objects.requireNonNull(
-                EndpointLocality.of(view, Planner.plan(node(1), view, DEFAULTS), links, null));
+                EndpointReachabilityView.of(
+                        view, Planner.plan(node(1), view, DEFAULTS), links, null));
     }
 
     ServicePlanner planner(ServiceSpec service) {

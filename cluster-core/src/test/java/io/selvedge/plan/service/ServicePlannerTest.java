@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
@@ -154,9 +154,9 @@ class ServicePlannerTest {
     void healthCheckCountsOnlyReadyLocalEndpoints() {
         var draining = pod(1, PodAttributes.DEFAULT.withCondition(EndpointCondition.DRAINING));
         assertThat(fixture.planner(local(pod(1), pod(2))).healthCheck())
-                .isEqualTo(new ServicePlanner.HealthCheck("shop/till", 31_000, 1));
+                .isEqualTo(new ServicePlanner.HealthCheckResponse("shop/till", 31_000, 1));
         assertThat(fixture.planner(local(draining, pod(2))).healthCheck())
-                .isEqualTo(new ServicePlanner.HealthCheck("shop/till", 31_000, 0));
+                .isEqualTo(new ServicePlanner.HealthCheckResponse("shop/till", 31_000, 0));
     }
 
     @Test
@@ -208,7 +208,7 @@ class ServicePlannerTest {
         var address = IpAddress.parse(server);
         fixture =
                 new ServiceFixture(
-                        settings(address), new CloudToEdgePolicy(isolated, new TreeSet<>()));
+                        settings(address), new CloudToEdgeAccess(isolated, new TreeSet<>()));
         fixture.link(0, link, 0);
         var planner = fixture.planner(service("kubernetes", address));
 
@@ -221,7 +221,7 @@ class ServicePlannerTest {
     @Test
     void onlyConnectorsRelayAndOnlyForApiServerService() {
         var address = IpAddress.parse("172.31.0.10");
-        fixture = new ServiceFixture(settings(address), CloudToEdgePolicy.PODS_ONLY);
+        fixture = new ServiceFixture(settings(address), CloudToEdgeAccess.PODS_ONLY);
 
         assertThat(fixture.planner(service("other", address)).frontends().getFirst().backends())
                 .hasToString("[172.31.0.10:6443]");

@@ -9,7 +9,7 @@ import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.RecordCodec;
 import java.lang.management.ManagementFactory;
@@ -32,7 +32,7 @@ class FootprintTest {
     @Test
     void tenThousandEdgesFitInTwoGigabytes() {
         indexedSet(); // Load the classes first, so that they are not measured.
-        var sets = new ArrayList<RecordSet>();
+        var sets = new ArrayList<IndexedRecordSet>();
         long before = heapUsed();
         for (int i = 0; i < SETS; i++) {
             sets.add(indexedSet());
@@ -44,8 +44,8 @@ class FootprintTest {
     }
 
     /** Returns a record set with all scope digests cached, as they are after the first summary. */
-    private static RecordSet indexedSet() {
-        var set = new RecordSet((Bytes _) -> null);
+    private static IndexedRecordSet indexedSet() {
+        var set = new IndexedRecordSet((Bytes _) -> null);
         for (int i = 0; i < RECORDS; i++) {
             set.merge(record(i));
         }

@@ -8,7 +8,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.ratelimit.RecordQuota;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ScopeSubscriptions;
@@ -41,7 +41,7 @@ final class GossipNetwork {
 
     final List<Node> nodes = new ArrayList<>();
     final List<GossipMessage> sent = new ArrayList<>();
-    final List<Gossip.Rejected> rejected = new ArrayList<>();
+    final List<Gossip.InputRejected> rejected = new ArrayList<>();
 
     private final Predicate<SignedRecord> verifier;
     private final Random random;
@@ -77,7 +77,7 @@ final class GossipNetwork {
             gossip =
                     new Gossip(
                             Set.of(signer.key()),
-                            new RecordSet(disk::get),
+                            new IndexedRecordSet(disk::get),
                             verifier,
                             GossipSettings.DEFAULT);
             on(new Gossip.QuotasChanged(_ -> RecordQuota.AUTHORITY));
@@ -115,7 +115,7 @@ final class GossipNetwork {
                     case Gossip.RecordsStored(var records) -> store(records);
                     case Gossip.RecordsDropped(var records) -> dropped.addAll(records);
                     case Gossip.CorruptionDetected _ -> {}
-                    case Gossip.Rejected rejection -> rejected.add(rejection);
+                    case Gossip.InputRejected rejection -> rejected.add(rejection);
                     case Gossip.OwnVersionConflict self -> ahead.add(self);
                 }
             }

@@ -10,7 +10,7 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.wire.RecordCodec;
@@ -64,7 +64,7 @@ class GossipSimulation {
         assertThat(network.converged()).as("seed %d, %d nodes", seed, size).isTrue();
         for (var node : network.nodes) {
             assertThat(node.gossip.records().scopes()).allMatch(node::subscribesTo);
-            var replayed = new RecordSet(node.stored);
+            var replayed = new IndexedRecordSet(node.stored);
             assertThat(GossipNetwork.all(node)).allMatch(replayed.records()::contains);
         }
     }

@@ -12,7 +12,7 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.ratelimit.RecordQuota;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
@@ -177,7 +177,7 @@ class GossipTest {
                         a.id, new GossipMessage.Push(List.of(noise, forged, good.bytes()))));
 
         assertThat(network.rejected)
-                .extracting(Gossip.Rejected::reason)
+                .extracting(Gossip.InputRejected::reason)
                 .containsExactly(RejectionReason.MALFORMED, RejectionReason.BAD_SIGNATURE);
         assertThat(b.gossip.records().records()).containsExactly(good);
         assertThat(b.stored).containsExactly(good);
@@ -278,7 +278,7 @@ class GossipTest {
         var announcing = new GossipMessage.ReplicatedScopeList(false, whole, null, null, many);
         assertThat(on(gossip, new Gossip.MessageReceived(PEER, announcing), 60_000))
                 .anyMatch(effect ->
-                        effect instanceof Gossip.Rejected rejected
+                        effect instanceof Gossip.InputRejected rejected
                                 && rejected.reason() == RejectionReason.FULL);
     }
 
@@ -341,7 +341,7 @@ class GossipTest {
 
     private static Gossip newGossip(GossipSettings settings) {
         Set<RecordPublicKey> own = Set.of(TestKeys.signer(0).key());
-        var gossip = new Gossip(own, new RecordSet(), new RecordVerifier(), settings);
+        var gossip = new Gossip(own, new IndexedRecordSet(), new RecordVerifier(), settings);
         on(gossip, new Gossip.SubscriptionsChanged(ScopeSubscriptions.ALL), 0);
         var near = new Gossip.NeighbourInfo("plant-b", GossipRateLimitTier.EDGE);
         on(

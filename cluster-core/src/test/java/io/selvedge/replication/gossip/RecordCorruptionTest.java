@@ -11,7 +11,7 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.node.RecordReplica;
 import io.selvedge.replication.node.ReplicaEffect;
 import io.selvedge.replication.node.ReplicaInput;
@@ -41,7 +41,7 @@ class RecordCorruptionTest {
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
 
     private final Map<Bytes, SignedRecord> disk = new HashMap<>();
-    private final RecordSet stored = new RecordSet(disk::get);
+    private final IndexedRecordSet stored = new IndexedRecordSet(disk::get);
     private final SplittableRandom random = new SplittableRandom(1);
     private final RecordReplica node =
             new RecordReplica(
@@ -98,7 +98,8 @@ class RecordCorruptionTest {
         publish(newer);
         corruptAndRead(newer);
 
-        assertThat(stored.previewMerge(settings)).isEqualTo(RecordSet.MergeResult.SUPERSEDED);
+        assertThat(stored.previewMerge(settings))
+                .isEqualTo(IndexedRecordSet.MergeResult.SUPERSEDED);
         publish(settings);
         assertThat(stored.records(FABRIC)).doesNotContain(settings);
         assertThat(node.view().settings())

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 class RecordIndexTest {
     private final Map<Bytes, SignedRecord> disk = new HashMap<>();
     private final List<Bytes> read = new ArrayList<>();
-    private final RecordSet set =
-            new RecordSet(hash -> {
+    private final IndexedRecordSet set =
+            new IndexedRecordSet(hash -> {
                 read.add(hash);
                 return disk.get(hash);
             });
@@ -51,7 +51,7 @@ class RecordIndexTest {
         assertThat(set.usage(TestGossip.writer(1)).records()).isEqualTo(2);
         assertThat(set.digest(TestGossip.FABRIC)).isEqualTo(before);
         assertThat(set.previewMerge(TestGossip.record(1, 1)))
-                .isEqualTo(RecordSet.MergeResult.ALREADY_KNOWN);
+                .isEqualTo(IndexedRecordSet.MergeResult.ALREADY_KNOWN);
         assertThat(read).isEmpty();
 
         assertThat(set.recordsOf(TestGossip.writer(2))).containsExactly(TestGossip.record(2, 3));

@@ -11,7 +11,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.index.ScopeHashes;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ScopeSubscriptions;
@@ -41,7 +41,7 @@ final class TestGossip {
     private Instant now = Instant.EPOCH;
 
     TestGossip(ScopeSubscriptions subscriptions, GossipSettings settings, long seed) {
-        gossip = new Gossip(Set.of(writer(0)), new RecordSet(), _ -> true, settings);
+        gossip = new Gossip(Set.of(writer(0)), new IndexedRecordSet(), _ -> true, settings);
         random = new Random(seed);
         rateClass =
                 subscriptions.equals(ScopeSubscriptions.ALL)
@@ -147,8 +147,8 @@ final class TestGossip {
 
     static List<RejectionReason> rejections(List<Gossip.Effect> effects) {
         return effects.stream()
-                .filter(Gossip.Rejected.class::isInstance)
-                .map(effect -> ((Gossip.Rejected) effect).reason())
+                .filter(Gossip.InputRejected.class::isInstance)
+                .map(effect -> ((Gossip.InputRejected) effect).reason())
                 .toList();
     }
 

@@ -68,7 +68,7 @@ class ViewScaleTest {
                         scope(node),
                         sequence,
                         0,
-                        new Payload.Observation(underlay, 4500, false)));
+                        new Payload.ObservedNatEndpoint(underlay, 4500, false)));
     }
 
     private static NodeGrant grant(int node) {

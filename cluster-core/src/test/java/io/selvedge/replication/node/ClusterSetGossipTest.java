@@ -360,7 +360,7 @@ class ClusterSetGossipTest {
         network.inject(HOST, WUHAN, push);
         assertThat(member.clusterSet().own()).isNotNull();
 
-        IntStream.range(0, AuthorityHandover.TIMEOUT_TICKS)
+        IntStream.range(0, AuthorityRevocationDeferrer.TIMEOUT_TICKS)
                 .forEach(_ -> member.on(new ReplicaInput.Tick()));
         network.inject(HOST, WUHAN, push);
         assertThat(member.clusterSet().own()).isNull();

@@ -11,7 +11,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.SignedDatagram;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.TrustedExports;
@@ -78,7 +78,7 @@ final class ClusterSetNetwork {
         }
 
         private RecordReplica restore() {
-            var stored = new RecordSet(disk::get);
+            var stored = new IndexedRecordSet(disk::get);
             disk.values().forEach(stored::merge);
             var self =
                     new RecordReplica.Identity(

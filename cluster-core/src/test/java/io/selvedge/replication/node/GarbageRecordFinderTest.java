@@ -19,10 +19,10 @@ import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.gossip.TestRecords;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.replication.trust.Rosters;
+import io.selvedge.replication.trust.LiveRecordRosters;
 import io.selvedge.testing.TestKeys;
 import io.selvedge.testing.TestPayloads;
 import io.selvedge.wire.GossipMessage;
@@ -65,7 +65,8 @@ class GarbageRecordFinderTest {
                             TestRecords.node(2),
                             TestRecords.scope(2),
                             new RecordVersion(1, 1),
-                            new Payload.Observation(IpAddress.parse("10.99.9.9"), 500, true));
+                            new Payload.ObservedNatEndpoint(
+                                    IpAddress.parse("10.99.9.9"), 500, true));
     private final SignedRecord unknown =
             TestKeys.signer(2)
                     .sign(
@@ -227,7 +228,7 @@ class GarbageRecordFinderTest {
         return new RecordReplica(
                 new RecordReplica.Identity(
                         TestRecords.node(number), TestKeys.signer(number), ROOT.key()),
-                new RecordSet(),
+                new IndexedRecordSet(),
                 new RecordVersion(1, 0),
                 (key, bytes, signature) -> true,
                 GossipSettings.DEFAULT);
@@ -246,7 +247,7 @@ class GarbageRecordFinderTest {
     }
 
     private static Bytes grantOf(int number) {
-        return Rosters.hash(RecordType.NODE_GRANT, TestRecords.node(number));
+        return LiveRecordRosters.hash(RecordType.NODE_GRANT, TestRecords.node(number));
     }
 
     private SignedRecord granted(Signer writer, int number, long publication) {

@@ -25,7 +25,7 @@ import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.gossip.SignedDatagram;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.testing.TestCluster;
@@ -212,7 +212,7 @@ class HostileMemberTest {
         var scope = new Scope.OfExports(SUZHOU.name());
         var subject = ExportedEdge.subject(SUZHOU.name(), "edge1");
         var loader = new ExportedEdgeLoader(SHANGHAI.subject(1));
-        var stored = new RecordSet(_ -> null);
+        var stored = new IndexedRecordSet(_ -> null);
         var view = network.edge(SHANGHAI).replica.view();
         var trusted = new ArrayList<Boolean>();
         // Two keys exceed the burst. The last of them is accepted a minute later.

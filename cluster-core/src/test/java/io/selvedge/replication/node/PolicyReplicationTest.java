@@ -28,14 +28,14 @@ import io.selvedge.model.Subject;
 import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.TestRecords;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.policy.BucketedMap;
 import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.replication.trust.Rosters;
+import io.selvedge.replication.trust.LiveRecordRosters;
 import io.selvedge.testing.TestKeys;
 import io.selvedge.testing.TestPayloads;
 import java.time.Instant;
@@ -64,7 +64,7 @@ class PolicyReplicationTest {
     private final Random random = new Random(1);
     private final Map<Bytes, SignedRecord> saved = new HashMap<>();
     private final List<ReplicaEffect> effects = new ArrayList<>();
-    private RecordReplica replica = replica(new RecordSet());
+    private RecordReplica replica = replica(new IndexedRecordSet());
     private TrustedPolicies policies = TrustedPolicies.NONE;
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private long sequence;
@@ -243,7 +243,7 @@ class PolicyReplicationTest {
         var peers = new ArrayList<Peer>();
         for (int i = 0; i < 4_000; i++) {
             var cidr = new Cidr(Cidr.parse("10.0.0.0/8").address(i), 32);
-            peers.add(new Peer.Network(cidr, new TreeSet<>()));
+            peers.add(new Peer.CidrPeer(cidr, new TreeSet<>()));
         }
         var large = policy("large", Direction.EGRESS, peers, List.of());
         store(snapshot(FIRST, List.of(large)));
@@ -277,7 +277,7 @@ class PolicyReplicationTest {
                 .anyMatch(ReplicaEffect.PoliciesUpdated.class::isInstance);
         assertThat(records).noneMatch(record -> record.scope().spansClusters());
 
-        var grant = Rosters.hash(RecordType.NODE_GRANT, PEER);
+        var grant = LiveRecordRosters.hash(RecordType.NODE_GRANT, PEER);
         store(List.of(sign(ROOT, scope, PEER, roster(1, Set.of(grant)))));
         assertThat(replica.view().stored(scope)).noneMatch(each -> each.header().type().isPolicy());
         assertThat(peerPods()).hasSize(250);
@@ -509,7 +509,7 @@ class PolicyReplicationTest {
         }
     }
 
-    private void reboot(RecordSet stored) {
+    private void reboot(IndexedRecordSet stored) {
         policies = TrustedPolicies.NONE;
         replica = replica(stored);
         replica.restorePolicySnapshot(List.copyOf(saved.values()));
@@ -517,7 +517,7 @@ class PolicyReplicationTest {
         on(new ReplicaInput.Tick());
     }
 
-    private static RecordReplica replica(RecordSet stored) {
+    private static RecordReplica replica(IndexedRecordSet stored) {
         return new RecordReplica(
                 new RecordReplica.Identity(SELF, TestKeys.signer(1), ROOT.key()),
                 stored,

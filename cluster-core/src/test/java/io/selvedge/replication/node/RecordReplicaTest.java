@@ -19,7 +19,7 @@ import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.gossip.ReplicatedScopes;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.gossip.TestRecords;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.index.ScopeHashes;
 import io.selvedge.replication.node.ReplicaEffect.AnnounceOnLan;
 import io.selvedge.replication.node.ReplicaEffect.DuplicateIdentity;
@@ -359,7 +359,11 @@ class RecordReplicaTest {
                 };
         node =
                 new RecordReplica(
-                        self(1), new RecordSet(), new RecordVersion(1, 0), counting, settings());
+                        self(1),
+                        new IndexedRecordSet(),
+                        new RecordVersion(1, 0),
+                        counting,
+                        settings());
         node.start(enrollment, NOW, random);
         var message = new GossipMessage.Pull(new Scope.Fabric(), List.of());
         var signed = SignedDatagram.sign(TestKeys.signer(2), message);
@@ -518,7 +522,7 @@ class RecordReplicaTest {
     private RecordReplica node(int number) {
         return new RecordReplica(
                 self(number),
-                new RecordSet(),
+                new IndexedRecordSet(),
                 new RecordVersion(1, 0),
                 new RecordVerifier(),
                 settings());

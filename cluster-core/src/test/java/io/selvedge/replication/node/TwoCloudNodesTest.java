@@ -15,7 +15,7 @@ import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.gossip.TestRecords;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.testing.TestKeys;
@@ -169,7 +169,7 @@ class TwoCloudNodesTest {
         var replica =
                 new RecordReplica(
                         self,
-                        new RecordSet(),
+                        new IndexedRecordSet(),
                         new RecordVersion(1, 0),
                         (_, _, _) -> true,
                         GossipSettings.DEFAULT);
@@ -193,7 +193,7 @@ class TwoCloudNodesTest {
                         TestRecords.node(node),
                         TestRecords.scope(node),
                         new RecordVersion(1, sequence),
-                        new Payload.Observation(IpAddress.parse("10.99.2.2"), 4500, true));
+                        new Payload.ObservedNatEndpoint(IpAddress.parse("10.99.2.2"), 4500, true));
     }
 
     private static SignedRecord grant(int node, int sequence) {

@@ -27,7 +27,9 @@ public final class PolicyRecordFixture {
 
     /** Returns a policy that accepts ingress from the pods with a value of the label "app". */
     public static NetworkPolicy allowing(String name, String app) {
-        var peer = new Peer.Pods(PodSelector.inNamespace("shop", LabelSelector.of(labels(app))));
+        var peer =
+                new Peer.PodSelectorPeer(
+                        PodSelector.inNamespace("shop", LabelSelector.of(labels(app))));
         return policy(name, Direction.INGRESS, List.of(peer), List.of());
     }
 

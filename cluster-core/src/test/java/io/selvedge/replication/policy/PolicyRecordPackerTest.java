@@ -18,7 +18,7 @@ import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.PolicySnapshotBucket;
 import io.selvedge.plan.policy.PolicyPodAttributes;
 import io.selvedge.wire.MalformedRecordException;
-import io.selvedge.wire.PolicyCodec;
+import io.selvedge.wire.PolicyRecordCodec;
 import io.selvedge.wire.RecordCodec;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -57,7 +57,7 @@ class PolicyRecordPackerTest {
 
     @Test
     void includesOnlyCloudPodsThatARuleCanMatch() throws MalformedRecordException {
-        var byName = List.<Port>of(new Port.Named(null, "port-db"));
+        var byName = List.<Port>of(new Port.NamedContainerPort(null, "port-db"));
         var intent =
                 intent(
                         List.of(
@@ -140,7 +140,7 @@ class PolicyRecordPackerTest {
             throws MalformedRecordException {
         var pods = new ArrayList<PodIdentity>();
         for (var bucket : packed.buckets().values()) {
-            pods.addAll(PolicyCodec.decode(bucket.data().toArray()).pods().values());
+            pods.addAll(PolicyRecordCodec.decode(bucket.data().toArray()).pods().values());
         }
         return pods;
     }

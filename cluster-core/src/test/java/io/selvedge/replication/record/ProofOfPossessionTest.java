@@ -12,7 +12,7 @@ import static io.selvedge.replication.gossip.TestRecords.view;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordVersion;
@@ -151,7 +151,7 @@ class ProofOfPossessionTest {
                         edge.key(),
                         ike.ikeKey(),
                         possession,
-                        CloudToEdgePolicy.PODS_ONLY,
+                        CloudToEdgeAccess.PODS_ONLY,
                         0);
         return writer.sign(node(2), TestRecords.scope(2), new RecordVersion(1, 1), grant);
     }
@@ -171,7 +171,7 @@ class ProofOfPossessionTest {
                 template.recordKey(),
                 template.ikeKey(),
                 possession,
-                CloudToEdgePolicy.PODS_ONLY,
+                CloudToEdgeAccess.PODS_ONLY,
                 0);
     }
 }

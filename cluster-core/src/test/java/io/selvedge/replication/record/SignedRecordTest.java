@@ -13,7 +13,7 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.SignedDatagram;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.testing.TestKeys;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
@@ -71,8 +71,8 @@ class SignedRecordTest {
 
         assertThat(read.bytes()).isEqualTo(record.bytes());
         assertThat(read.decode()).isEmpty();
-        assertThat(new RecordSet(List.of(read)).records()).containsExactly(record);
-        assertThat(new RecordSet(List.of(read)).decoded()).isEmpty();
+        assertThat(new IndexedRecordSet(List.of(read)).records()).containsExactly(record);
+        assertThat(new IndexedRecordSet(List.of(read)).decoded()).isEmpty();
     }
 
     @Test

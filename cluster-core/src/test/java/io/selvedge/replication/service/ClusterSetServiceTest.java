@@ -14,8 +14,8 @@ import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Port;
 import io.selvedge.plan.service.ClusterSetFixture;
@@ -107,7 +107,7 @@ class ClusterSetServiceTest {
     @Test
     void takesAllOtherPropertiesFromOldestExportAndReportsEachConflict() {
         var oldest =
-                new ClusterSetExport(
+                new ServiceExportSettings(
                         1,
                         new TreeMap<>(Map.of("tier", "gold")),
                         new TreeMap<>(Map.of("note", "a")),

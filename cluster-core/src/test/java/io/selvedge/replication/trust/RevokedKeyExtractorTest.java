@@ -14,7 +14,7 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.testing.TestKeys;
@@ -32,7 +32,7 @@ class RevokedKeyExtractorTest {
     private static final RecordPublicKey OTHER = TestKeys.signer(3).key();
     private static final Subject SUBJECT = new Subject("beijing", "key:" + LOST.hex());
 
-    private final RecordSet stored = new RecordSet();
+    private final IndexedRecordSet stored = new IndexedRecordSet();
 
     RevokedKeyExtractorTest() {
         stored.merge(

@@ -186,7 +186,8 @@ class ViewProperties {
                         key(random.nextInt(NODES)), node(node), scope(node), step, 0, endpoint);
             }
             case 8 -> {
-                var observation = new Payload.Observation(IpAddress.parse("10.99.7.7"), 4500, true);
+                var observation =
+                        new Payload.ObservedNatEndpoint(IpAddress.parse("10.99.7.7"), 4500, true);
                 yield writtenBy(
                         key(random.nextInt(NODES)), node(node), scope(node), step, 0, observation);
             }
@@ -209,8 +210,8 @@ class ViewProperties {
     private static Payload.Roster roster(int node, Random random) {
         var live = new TreeSet<Bytes>();
         if (random.nextBoolean()) {
-            live.add(Rosters.hash(RecordType.NODE_GRANT, node(node)));
-            live.add(Rosters.hash(RecordType.COMMUNITY, subject("community")));
+            live.add(LiveRecordRosters.hash(RecordType.NODE_GRANT, node(node)));
+            live.add(LiveRecordRosters.hash(RecordType.COMMUNITY, subject("community")));
         }
         return new Payload.Roster(1 + random.nextInt(5), 0, 1 + random.nextInt(2), live);
     }

@@ -170,7 +170,7 @@ class ViewTest {
                         new Subject("beijing", "fabric"),
                         new Scope.Fabric(),
                         TestRecords.settings("beijing"));
-        var inside = new Payload.Observation(IpAddress.parse("10.244.3.9"), 4500, true);
+        var inside = new Payload.ObservedNatEndpoint(IpAddress.parse("10.244.3.9"), 4500, true);
         var observed = writtenBy(key(0), node(2), scope(2), inside);
 
         var view = view(ALL, fabric, granted(FIRST, 0), granted(FIRST, 2), observed);
@@ -299,8 +299,8 @@ class ViewTest {
     }
 
     static Stream<Arguments> rosters() {
-        var grant = Rosters.hash(RecordType.NODE_GRANT, node(2));
-        var other = Rosters.hash(RecordType.COMMUNITY, node(2));
+        var grant = LiveRecordRosters.hash(RecordType.NODE_GRANT, node(2));
+        var other = LiveRecordRosters.hash(RecordType.COMMUNITY, node(2));
         return Stream.of(
                 Arguments.of("listed", 3, List.of(roster(3, 0, 1, grant)), true),
                 Arguments.of("not listed", 3, List.of(roster(3, 0, 1, other)), false),
@@ -477,7 +477,7 @@ class ViewTest {
     }
 
     private static Payload observation(String address) {
-        return new Payload.Observation(IpAddress.parse(address), 4500, true);
+        return new Payload.ObservedNatEndpoint(IpAddress.parse(address), 4500, true);
     }
 
     private static NodeGrant site(NodeGrant grant, String site) {

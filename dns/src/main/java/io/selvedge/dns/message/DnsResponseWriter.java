@@ -21,7 +21,7 @@ public final class DnsResponseWriter {
     private int rotationSeed;
 
     /** The combinations of the Authoritative Answer and Recursion Available flags in a response. */
-    public enum ServerFlags {
+    public enum AaRaHeaderFlags {
         /** The server is authoritative for the name and offers recursion. */
         AUTHORITATIVE_RECURSIVE(DnsHeader.AUTHORITATIVE | DnsHeader.RECURSION_AVAILABLE),
         FORWARDED(DnsHeader.RECURSION_AVAILABLE),
@@ -31,7 +31,7 @@ public final class DnsResponseWriter {
 
         private final int flags;
 
-        ServerFlags(int flags) {
+        AaRaHeaderFlags(int flags) {
             this.flags = flags;
         }
     }
@@ -51,7 +51,7 @@ public final class DnsResponseWriter {
     public int write(
             DnsQuery query,
             EncodedDnsAnswer answer,
-            ServerFlags serverFlags,
+            AaRaHeaderFlags serverFlags,
             int limit,
             byte @Nullable [] cookie) {
         int start = query.questionEnd();
@@ -91,7 +91,7 @@ public final class DnsResponseWriter {
      * its size in bytes.
      */
     public int truncate(DnsQuery query) {
-        int size = write(query, EMPTY_ANSWER, ServerFlags.NONE, query.size(), null);
+        int size = write(query, EMPTY_ANSWER, AaRaHeaderFlags.NONE, query.size(), null);
         DnsHeader.put(out, 2, DnsHeader.get(out, 2) | DnsHeader.TRUNCATED);
         return size;
     }

@@ -6,7 +6,7 @@ import io.selvedge.dns.message.DnsQuery;
 import io.selvedge.dns.message.DnsQuery.QuestionWithFlags;
 import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsResponseWriter;
-import io.selvedge.dns.message.DnsResponseWriter.ServerFlags;
+import io.selvedge.dns.message.DnsResponseWriter.AaRaHeaderFlags;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.EncodedDnsAnswer;
 import io.selvedge.dns.message.Rcode;
@@ -168,7 +168,7 @@ public final class DnsResponder {
                     writer.write(
                             query,
                             DnsProbeMessage.ANSWER,
-                            ServerFlags.AUTHORITATIVE_RECURSIVE,
+                            AaRaHeaderFlags.AUTHORITATIVE_RECURSIVE,
                             query.udpLimit(),
                             null));
         } else {
@@ -245,9 +245,9 @@ public final class DnsResponder {
         var serverFlags =
                 origin == DnsResponseSource.ZONE
                         ? (client.local()
-                                ? ServerFlags.AUTHORITATIVE_RECURSIVE
-                                : ServerFlags.AUTHORITATIVE_ONLY)
-                        : (client.local() ? ServerFlags.FORWARDED : ServerFlags.NONE);
+                                ? AaRaHeaderFlags.AUTHORITATIVE_RECURSIVE
+                                : AaRaHeaderFlags.AUTHORITATIVE_ONLY)
+                        : (client.local() ? AaRaHeaderFlags.FORWARDED : AaRaHeaderFlags.NONE);
         int size =
                 writer.write(
                         query,

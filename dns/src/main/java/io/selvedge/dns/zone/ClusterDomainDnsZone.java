@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
  * Answers DNS queries for the cluster domain according to the Kubernetes DNS-Based Service
  * Discovery specification, schema version 1.1.0.
  */
-record ClusterDomainDnsZone(ZoneSettings settings, ServiceDirectory directory) {
+record ClusterDomainDnsZone(ZoneSettings settings, DnsServiceLookup directory) {
     private static final String SVC = "svc";
     private static final String POD = "pod";
     private static final String NO_SUCH_NAME =
             "the name does not match any name pattern of the cluster domain";
 
-    DnsZoneAnswer answer(DnsZoneQuestion query) {
+    DnsZoneAnswer answer(ZoneAnswerBuilder query) {
         var path = query.question().name().relativeTo(settings.domain()).reversed();
         if (path.isEmpty()) {
             return query.apex();
@@ -47,7 +47,7 @@ record ClusterDomainDnsZone(ZoneSettings settings, ServiceDirectory directory) {
         };
     }
 
-    private static DnsZoneAnswer pods(DnsZoneQuestion query, List<String> path) {
+    private static DnsZoneAnswer pods(ZoneAnswerBuilder query, List<String> path) {
         if (path.size() < 2) {
             return query.noData("this name is only a parent of pod names");
         }
@@ -70,7 +70,7 @@ record ClusterDomainDnsZone(ZoneSettings settings, ServiceDirectory directory) {
      *
      * @param path the labels from right to left: the namespace, the Service, and any further labels
      */
-    private DnsZoneAnswer services(DnsZoneQuestion query, List<String> path) {
+    private DnsZoneAnswer services(ZoneAnswerBuilder query, List<String> path) {
         if (path.size() < 2) {
             return path.isEmpty()
                             || path.getFirst().equals(PodDnsAddresses.KUBE_SYSTEM)
@@ -112,7 +112,7 @@ record ClusterDomainDnsZone(ZoneSettings settings, ServiceDirectory directory) {
                 ports -> srvRecords(query, service, ports));
     }
 
-    private DnsZoneAnswer alias(DnsZoneQuestion query, String external) {
+    private DnsZoneAnswer alias(ZoneAnswerBuilder query, String external) {
         var target = DomainName.tryParse(external);
         if (target == null) {
             return query.nxDomain("the Service's externalName is not a valid domain name");
@@ -128,7 +128,7 @@ record ClusterDomainDnsZone(ZoneSettings settings, ServiceDirectory directory) {
                 query.wants(DnsType.CNAME) ? null : target);
     }
 
-    private DnsZoneAnswer service(DnsZoneQuestion query, ServiceDirectory.Entry service) {
+    private DnsZoneAnswer service(ZoneAnswerBuilder query, DnsServiceLookup.Entry service) {
         if (query.wants(DnsType.SRV)) {
             return srvRecords(query, service, service.spec().ports());
         }
@@ -141,7 +141,7 @@ record ClusterDomainDnsZone(ZoneSettings settings, ServiceDirectory directory) {
     }
 
     private DnsZoneAnswer srvRecords(
-            DnsZoneQuestion query, ServiceDirectory.Entry service, Collection<Port> ports) {
+            ZoneAnswerBuilder query, DnsServiceLookup.Entry service, Collection<Port> ports) {
         if (service.isHeadless()) {
             return srvRecords(query, service, ports, service.endpoints(false));
         }
@@ -152,15 +152,15 @@ record ClusterDomainDnsZone(ZoneSettings settings, ServiceDirectory directory) {
     }
 
     private DnsZoneAnswer srvRecords(
-            DnsZoneQuestion query,
-            ServiceDirectory.Entry service,
+            ZoneAnswerBuilder query,
+            DnsServiceLookup.Entry service,
             Collection<Port> ports,
             List<DnsRankedEndpoint> endpoints) {
         return SrvAnswerBuilder.ofEndpoints(
                 query,
                 ports,
                 endpoints,
-                each -> name(service, List.of(ServiceDirectory.hostname(each))));
+                each -> name(service, List.of(DnsServiceLookup.hostname(each))));
     }
 
     /**
@@ -180,7 +180,7 @@ record ClusterDomainDnsZone(ZoneSettings settings, ServiceDirectory directory) {
                             ? service.endpoints(false)
                             : List.<DnsRankedEndpoint>of()) {
                 if (each.isPublished() && each.candidate().address().equals(address)) {
-                    names.add(name(service, List.of(ServiceDirectory.hostname(each))));
+                    names.add(name(service, List.of(DnsServiceLookup.hostname(each))));
                 }
             }
         }
@@ -193,7 +193,7 @@ record ClusterDomainDnsZone(ZoneSettings settings, ServiceDirectory directory) {
                         .toList();
         var labels = question.name().labels();
         var query =
-                new DnsZoneQuestion(
+                new ZoneAnswerBuilder(
                         question,
                         new DomainName(labels.subList(labels.size() - 2, labels.size())),
                         settings.ttl());
@@ -214,7 +214,7 @@ record ClusterDomainDnsZone(ZoneSettings settings, ServiceDirectory directory) {
      * Returns the Service's domain name with the given labels prepended, or null if it would be too
      * long.
      */
-    private @Nullable DomainName name(ServiceDirectory.Entry service, List<String> prefix) {
+    private @Nullable DomainName name(DnsServiceLookup.Entry service, List<String> prefix) {
         var labels = new ArrayList<>(prefix);
         labels.addAll(List.of(service.spec().name(), service.spec().namespace(), SVC));
         return settings.domain().prepend(labels);

@@ -23,13 +23,13 @@ import org.jspecify.annotations.Nullable;
  * with a ClusterSet IP have the full TTL, because another cluster can change all others at any
  * time.
  */
-record ClusterSetDnsZone(ServiceDirectory directory) {
+record ClusterSetDnsZone(DnsServiceLookup directory) {
     private static final String SVC = "svc";
     private static final String NO_SUCH_NAME =
             "the name does not match any name pattern of clusterset.local";
 
     /** Answers a query for a name in the zone. */
-    DnsZoneAnswer answer(DnsZoneQuestion stable) {
+    DnsZoneAnswer answer(ZoneAnswerBuilder stable) {
         var query = stable.withMaxTtl(GlobalDnsZone.SHORT_TTL);
         var name = query.question().name();
         var path = name.relativeTo(ZoneSettings.CLUSTER_SET).reversed();
@@ -71,7 +71,7 @@ record ClusterSetDnsZone(ServiceDirectory directory) {
                 : pod(query, imported, rest);
     }
 
-    private DnsZoneAnswer addresses(DnsZoneQuestion stable, ClusterSetServicePlanner imported) {
+    private DnsZoneAnswer addresses(ZoneAnswerBuilder stable, ClusterSetServicePlanner imported) {
         var service = imported.service();
         var query = stable.withMaxTtl(GlobalDnsZone.SHORT_TTL);
         if (service.isHeadless()) {
@@ -125,7 +125,7 @@ record ClusterSetDnsZone(ServiceDirectory directory) {
      * @param path the cluster and, optionally, the hostname
      */
     private static DnsZoneAnswer pod(
-            DnsZoneQuestion query, ClusterSetServicePlanner imported, List<String> path) {
+            ZoneAnswerBuilder query, ClusterSetServicePlanner imported, List<String> path) {
         if (!imported.service().isHeadless() || path.size() > 2) {
             return query.nxDomain(NO_SUCH_NAME);
         }
@@ -142,12 +142,12 @@ record ClusterSetDnsZone(ServiceDirectory directory) {
                 "the name resolves to the ready endpoints with this hostname in this cluster",
                 inCluster.stream()
                         .filter(each ->
-                                ServiceDirectory.hostname(each).equalsIgnoreCase(path.getLast()))
+                                DnsServiceLookup.hostname(each).equalsIgnoreCase(path.getLast()))
                         .toList());
     }
 
     private DnsZoneAnswer srvRecords(
-            DnsZoneQuestion stable, ClusterSetServicePlanner imported, Collection<Port> ports) {
+            ZoneAnswerBuilder stable, ClusterSetServicePlanner imported, Collection<Port> ports) {
         var service = imported.service();
         var query = stable.withMaxTtl(GlobalDnsZone.SHORT_TTL);
         if (service.isHeadless()) {
@@ -158,7 +158,7 @@ record ClusterSetDnsZone(ServiceDirectory directory) {
                     each ->
                             name(
                                     service,
-                                    List.of(ServiceDirectory.hostname(each), clusterOf(each))));
+                                    List.of(DnsServiceLookup.hostname(each), clusterOf(each))));
         }
         var name = name(service, List.of());
         return name == null
@@ -180,7 +180,7 @@ record ClusterSetDnsZone(ServiceDirectory directory) {
                                         name(
                                                 imported.service(),
                                                 List.of(
-                                                        ServiceDirectory.hostname(each),
+                                                        DnsServiceLookup.hostname(each),
                                                         clusterOf(each)))))
                 .filter(Objects::nonNull)
                 .toList();

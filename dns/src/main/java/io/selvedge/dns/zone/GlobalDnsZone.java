@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Service of other clusters resolves to a derived Service, whose backends change without any change
  * in DNS. A headless Service resolves to the working endpoints of the nearest clusters.
  */
-record GlobalDnsZone(ServiceDirectory directory) {
+record GlobalDnsZone(DnsServiceLookup directory) {
     /**
      * The TTL in seconds of the answers that another cluster can change at any time: lists of pods,
      * negative answers, and the ClusterIP of a local Service.
@@ -47,7 +47,7 @@ record GlobalDnsZone(ServiceDirectory directory) {
         return service != null && service.spec().options().global();
     }
 
-    DnsZoneAnswer answer(DnsZoneQuestion stable) {
+    DnsZoneAnswer answer(ZoneAnswerBuilder stable) {
         var query = directory.isInClusterSet() ? stable.withMaxTtl(SHORT_TTL) : stable;
         var path = query.question().name().relativeTo(ZoneSettings.GLOBAL).reversed();
         if (path.isEmpty()) {
@@ -82,7 +82,7 @@ record GlobalDnsZone(ServiceDirectory directory) {
                 : answerNearest(stable, imported);
     }
 
-    private DnsZoneAnswer answerNearest(DnsZoneQuestion stable, GlobalServicePlanner global) {
+    private DnsZoneAnswer answerNearest(ZoneAnswerBuilder stable, GlobalServicePlanner global) {
         var service = global.service();
         var derived =
                 answerDerived(
@@ -105,7 +105,7 @@ record GlobalDnsZone(ServiceDirectory directory) {
     }
 
     private DnsZoneAnswer answerInCluster(
-            DnsZoneQuestion stable,
+            ZoneAnswerBuilder stable,
             GlobalServicePlanner exported,
             String cluster,
             @Nullable String hostname) {
@@ -118,7 +118,7 @@ record GlobalDnsZone(ServiceDirectory directory) {
                     exported.dnsEndpoints().stream()
                             .filter(each ->
                                     service.isHeadless()
-                                            && ServiceDirectory.hostname(each).equals(hostname))
+                                            && DnsServiceLookup.hostname(each).equals(hostname))
                             .toList());
         }
         var derived =
@@ -135,7 +135,7 @@ record GlobalDnsZone(ServiceDirectory directory) {
 
     /** Returns the ClusterIPs of a derived Service, or null if it has none or none is needed. */
     private @Nullable DnsZoneAnswer answerDerived(
-            DnsZoneQuestion query, GlobalService service, String name, String target) {
+            ZoneAnswerBuilder query, GlobalService service, String name, String target) {
         var derived = service.isHeadless() ? null : directory.find(service.namespace(), name);
         return derived == null || derived.isHeadless()
                 ? null
@@ -152,8 +152,8 @@ record GlobalDnsZone(ServiceDirectory directory) {
     }
 
     private static DnsZoneAnswer answerLocal(
-            DnsZoneQuestion query,
-            ServiceDirectory.@Nullable Entry service,
+            ZoneAnswerBuilder query,
+            DnsServiceLookup.@Nullable Entry service,
             @Nullable String hostname) {
         if (service == null) {
             return query.nxDomain("this node has no record of this Service");

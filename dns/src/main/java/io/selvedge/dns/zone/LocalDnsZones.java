@@ -25,10 +25,10 @@ public final class LocalDnsZones {
     private final ZoneSettings settings;
     private final ClusterDomainDnsZone cluster;
     private final GlobalDnsZone global;
-    private final ServiceDirectory directory;
+    private final DnsServiceLookup directory;
 
     public LocalDnsZones(ZoneSettings settings, ServiceDnsSnapshot facts) {
-        this.directory = new ServiceDirectory(facts);
+        this.directory = new DnsServiceLookup(facts);
         this.settings = settings;
         this.cluster = new ClusterDomainDnsZone(settings, directory);
         this.global = new GlobalDnsZone(directory);
@@ -124,12 +124,12 @@ public final class LocalDnsZones {
     }
 
     private DnsZoneAnswer answerIn(DomainName zone, DnsQuestion question) {
-        var query = new DnsZoneQuestion(question, zone, settings.ttl());
+        var query = new ZoneAnswerBuilder(question, zone, settings.ttl());
         var labels = question.name().relativeTo(zone);
-        if (labels.equals(DnsZoneQuestion.SERVER)) {
+        if (labels.equals(ZoneAnswerBuilder.SERVER)) {
             return query.addresses("the name refers to this DNS server", settings.addresses());
         }
-        if (labels.equals(List.of(DnsZoneQuestion.SERVER.getLast()))) {
+        if (labels.equals(List.of(ZoneAnswerBuilder.SERVER.getLast()))) {
             return query.noData("this name is only a parent of the DNS server's name");
         }
         if (zone.equals(ZoneSettings.CLUSTER_SET)) {

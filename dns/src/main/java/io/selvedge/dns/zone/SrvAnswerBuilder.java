@@ -31,7 +31,7 @@ final class SrvAnswerBuilder {
      * @param answer builds the answer for the ports that match
      */
     static DnsZoneAnswer ofNamedPort(
-            DnsZoneQuestion query,
+            ZoneAnswerBuilder query,
             Collection<Port> all,
             List<String> path,
             Function<List<Port>, DnsZoneAnswer> answer) {
@@ -54,7 +54,7 @@ final class SrvAnswerBuilder {
 
     /** Returns one record for each port number, whose target is the Service itself. */
     static DnsZoneAnswer ofService(
-            DnsZoneQuestion query,
+            ZoneAnswerBuilder query,
             Collection<Port> ports,
             DomainName name,
             List<IpAddress> addresses) {
@@ -71,7 +71,7 @@ final class SrvAnswerBuilder {
      * @param names returns the domain name of an endpoint, or null if it would be too long
      */
     static DnsZoneAnswer ofEndpoints(
-            DnsZoneQuestion query,
+            ZoneAnswerBuilder query,
             Collection<Port> ports,
             List<DnsRankedEndpoint> endpoints,
             Function<DnsRankedEndpoint, @Nullable DomainName> names) {
@@ -102,7 +102,8 @@ final class SrvAnswerBuilder {
                 .withEndpoints(endpoints);
     }
 
-    private static DnsZoneAnswer records(DnsZoneQuestion query, String rule, List<Target> targets) {
+    private static DnsZoneAnswer records(
+            ZoneAnswerBuilder query, String rule, List<Target> targets) {
         var unique = new LinkedHashMap<List<Object>, Target>();
         targets.forEach(each -> unique.putIfAbsent(List.of(each.port(), each.name()), each));
         int weight = Math.max(1, WEIGHT / Math.max(1, unique.size()));

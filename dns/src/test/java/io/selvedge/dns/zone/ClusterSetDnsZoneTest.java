@@ -25,9 +25,9 @@ import io.selvedge.dns.message.DnsResponseSections;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.Rcode;
-import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.Port;
@@ -64,7 +64,7 @@ class ClusterSetDnsZoneTest {
                 SUZHOU,
                 exported(
                         withPorts(till(), TCP, UDP),
-                        new ClusterSetExport(2, none, none, none, List.of(IPV6), false, "")));
+                        new ServiceExportSettings(2, none, none, none, List.of(IPV6), false, "")));
         assertThat(records(NAME, DnsType.AAAA)).containsExactly("30 " + IpAddress.parse("fd00::9"));
         assertThat(records(NAME, DnsType.SRV))
                 .containsExactly("1 0 100 42 " + NAME + ".")

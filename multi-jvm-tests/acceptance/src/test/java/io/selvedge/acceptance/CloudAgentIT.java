@@ -11,7 +11,7 @@ import io.selvedge.lab.Lab;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.Pinger;
 import io.selvedge.lab.ProcessRunner;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -234,7 +234,7 @@ table ip proxy {
                                 .replace(
                                         "edge: \"\"",
                                         "edge: '', %s: 'false'"
-                                                .formatted(CloudToEdgePolicy.LABEL))));
+                                                .formatted(CloudToEdgeAccess.LABEL))));
         awaitRoute("unreachable");
         LabUnderTest.awaitUnanswered(pings, TIMEOUT);
         assertThat(lab.awaitHealthy(TIMEOUT)).as("%s", lab.unhealthyNodes()).isTrue();

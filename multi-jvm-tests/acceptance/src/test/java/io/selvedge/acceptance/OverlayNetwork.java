@@ -21,7 +21,6 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RemoteClusterRoutes;
-import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
@@ -31,6 +30,7 @@ import io.selvedge.plan.OverlayCluster;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.UnderlayPrefixesAndRoutes;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -258,14 +258,14 @@ final class OverlayNetwork implements AutoCloseable {
                                                 CONNECTOR,
                                                 members.getFirst(),
                                                 RemoteClusterRoutes.State.RELAYED));
-                var routers = new TreeMap<Cidr, HostNetwork.Router>();
+                var routers = new TreeMap<Cidr, UnderlayPrefixesAndRoutes.Router>();
                 for (int other : List.of(CONNECTOR, STANDBY)) {
                     routers.put(
                             cluster.pods(other, false),
-                            new HostNetwork.Router(cloudAddress(other), "eth0"));
+                            new UnderlayPrefixesAndRoutes.Router(cloudAddress(other), "eth0"));
                 }
                 plan =
-                        new HostNetwork(new TreeSet<>(), routers)
+                        new UnderlayPrefixesAndRoutes(new TreeSet<>(), routers)
                                 .withEdgeRoutes(cluster.plan(number, view), Set.of());
             } else {
                 plan = cluster.plan(number, cluster.joined(members));
@@ -329,7 +329,7 @@ final class OverlayNetwork implements AutoCloseable {
 
         void apply(Plan desired) throws IOException {
             var resources = new TreeMap<>(desired.ip());
-            resources.values().removeIf(each -> each.resource() instanceof IpResource.ProbePod);
+            resources.values().removeIf(each -> each.resource() instanceof IpResource.ProbeNetns);
             reconcile(ip, resources);
             reconcile(filter(), desired.filter());
             reconcile(new HostNatRulesDriver(host.commands()), NodeAddressNatRules.of(desired));

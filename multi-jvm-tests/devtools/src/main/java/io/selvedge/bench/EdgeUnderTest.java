@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
@@ -69,7 +69,7 @@ final class EdgeUnderTest implements AutoCloseable {
         this.lab = lab;
         var nodes = lab.files().resolve("nodes");
         this.authority =
-                RecordKeyFile.read(
+                RecordSigningKeyFile.read(
                         nodes.resolve("cloud1/authority/authority.key"),
                         "the lab has no authority");
         this.connector = NodeIdentity.load(nodes.resolve("cloud1/enrollment"));

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.driver.ipsec.CharonDaemon;
 import io.selvedge.driver.ipsec.CharonIpsec;
 import io.selvedge.driver.ipsec.CharonSettings;
+import io.selvedge.driver.ipsec.CharonSupervisor;
 import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.driver.ipsec.LocalIkeKeyPair;
 import io.selvedge.lab.Lab;
@@ -40,7 +40,7 @@ final class EmulatedSite implements AutoCloseable {
 
     private final List<LocalIkeKeyPair> keys;
     private final List<Connection> connections;
-    private final CharonDaemon charon;
+    private final CharonSupervisor charon;
     private final CharonIpsec daemon;
 
     /**
@@ -81,7 +81,7 @@ final class EmulatedSite implements AutoCloseable {
                 "link set lo up\nlink set eth0 up\naddress add %s/24 dev eth0\nlink add own up type bridge\n%s"
                         .formatted(lanAddress, addresses));
         charon =
-                new CharonDaemon(
+                new CharonSupervisor(
                         new CharonSettings(
                                 lab.files().resolve(name), CHARON, host.command(List.of())),
                         EspBackend.AUTO);

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.model.Bytes;
@@ -74,7 +74,7 @@ final class PolicyRecordSender implements AutoCloseable {
     PolicyRecordSender(Lab lab) throws IOException {
         this.lab = lab;
         this.authority =
-                RecordKeyFile.read(
+                RecordSigningKeyFile.read(
                         file(CONNECTOR, "authority/authority.key"), "the lab has no authority");
         this.connector = NodeIdentity.load(file(CONNECTOR, "enrollment"));
         this.controlPort = NodeSettings.load(file(CONNECTOR, "node.conf")).controlPort();

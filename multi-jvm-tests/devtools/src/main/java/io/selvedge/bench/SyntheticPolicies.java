@@ -251,10 +251,10 @@ final class SyntheticPolicies {
 
     private static List<Peer> labeled(Map<String, String> labels) {
         var pods = LabelSelector.of(labels);
-        return List.of(new Peer.Pods(new PodSelector(LabelSelector.ALL, pods)));
+        return List.of(new Peer.PodSelectorPeer(new PodSelector(LabelSelector.ALL, pods)));
     }
 
     private static Port port(TransportProtocol protocol, int number) {
-        return new Port.Range(protocol, number, number);
+        return new Port.NumericPortRange(protocol, number, number);
     }
 }

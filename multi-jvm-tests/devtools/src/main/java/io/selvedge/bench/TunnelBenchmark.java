@@ -4,8 +4,8 @@ package io.selvedge.bench;
 
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.driver.ipsec.CharonDaemon;
 import io.selvedge.driver.ipsec.CharonSettings;
+import io.selvedge.driver.ipsec.CharonSupervisor;
 import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.driver.ipsec.LocalIkeKeyPair;
 import io.selvedge.lab.Await;
@@ -216,7 +216,7 @@ record TunnelBenchmark(
     private static List<ProcessHandle> daemons(Path data) {
         return CharonSettings.all(data, EmulatedSite.CHARON).stream()
                 .flatMap(each ->
-                        Stream.ofNullable(new CharonDaemon(each, EspBackend.AUTO).process()))
+                        Stream.ofNullable(new CharonSupervisor(each, EspBackend.AUTO).process()))
                 .toList();
     }
 }

@@ -17,7 +17,7 @@ import io.selvedge.plan.policy.PolicyInputs;
 import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.wire.MalformedRecordException;
-import io.selvedge.wire.PolicyCodec;
+import io.selvedge.wire.PolicyRecordCodec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -74,7 +74,7 @@ class SyntheticPoliciesTest {
 
     private static int countPods(PolicySnapshotBucket bucket) {
         try {
-            return PolicyCodec.decode(bucket.data().toArray()).pods().size();
+            return PolicyRecordCodec.decode(bucket.data().toArray()).pods().size();
         } catch (MalformedRecordException malformed) {
             throw new AssertionError(malformed);
         }

@@ -8,9 +8,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
-import io.selvedge.enrollment.ClusterSetInvitations;
+import io.selvedge.enrollment.ClusterSetTokenManager;
 import io.selvedge.enrollment.LoopbackCluster;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.kube.client.KubeApiClient;
@@ -65,7 +65,8 @@ class ClusterTokensIT {
                                     server.kubeconfigOf("selvedge", "cloud")))) {
                 var object =
                         api.resource(
-                                IntentKind.CLUSTER, api.list(IntentKind.CLUSTER, "").getFirst());
+                                IntentObjectKind.CLUSTER,
+                                api.list(IntentObjectKind.CLUSTER, "").getFirst());
                 assertThatThrownBy(() ->
                                 object.patch(
                                         PatchContext.of(PatchType.JSON_MERGE),
@@ -73,7 +74,7 @@ class ClusterTokensIT {
                         .hasMessageContaining("may change only spec.token");
             }
 
-            new ClusterSetInvitations(beijing.invitationIssuer().enrollment().authority())
+            new ClusterSetTokenManager(beijing.invitationIssuer().enrollment().authority())
                     .remove("shanghai");
             shanghai.join().leave();
             var second = awaitToken(text -> !text.isEmpty());

@@ -6,15 +6,15 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
-import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.kube.model.JoinConfig;
 import io.selvedge.kube.operator.Operator;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * A fake of a cluster's kubelets and of the status that their agent pods report over the fabric. A
  * pod with the image "broken" never starts.
  */
-final class FakeNodes implements Operator.CloudNode {
+final class FakeNodes implements Operator.OperatorHostNode {
 
     private final KubernetesClient admin;
     private final Set<String> unreachable = ConcurrentHashMap.newKeySet();
@@ -55,8 +55,8 @@ final class FakeNodes implements Operator.CloudNode {
         return unreachable;
     }
 
-    void onIntent(DeclaredObjects declared) {
-        if (declared instanceof DeclaredObjects.Snapshot whole
+    void onIntent(IntentSourceReadResult declared) {
+        if (declared instanceof IntentSourceReadResult.Snapshot whole
                 && IntentAssembler.assemble("test", whole, LastGoodObjects.EMPTY)
                         instanceof IntentResult.Loaded loaded) {
             wanted = loaded.intent();
@@ -148,7 +148,7 @@ final class FakeNodes implements Operator.CloudNode {
                 new RecordPublicKey(Bytes.of(new byte[32])),
                 new IkeKey(Bytes.of(new byte[91])),
                 Bytes.EMPTY,
-                CloudToEdgePolicy.PODS_ONLY,
+                CloudToEdgeAccess.PODS_ONLY,
                 0);
     }
 

@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.imports.ImportFixture;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.imports.KubeImportWriter;
@@ -191,7 +191,7 @@ class GlobalServicesIT {
     private void assertIntentExcludesManagedObjects() throws IOException {
         var names = new ArrayList<String>();
         try (var client = new KubeApiClient(access)) {
-            for (var kind : List.of(IntentKind.ENDPOINTS, IntentKind.GLOBAL_SERVICE)) {
+            for (var kind : List.of(IntentObjectKind.ENDPOINTS, IntentObjectKind.GLOBAL_SERVICE)) {
                 client.list(kind, 100, object -> names.add(object.getMetadata().getName()));
             }
         }

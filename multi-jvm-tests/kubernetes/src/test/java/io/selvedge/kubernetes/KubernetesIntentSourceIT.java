@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSource;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.kubernetes.AcceptedResourceVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.kubernetes.ObjectListener;
@@ -139,7 +139,7 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
         var version = new AcceptedResourceVersionFile(state.resolve("version"));
         return new KubernetesIntentSource(
                 access,
-                EnumSet.allOf(IntentKind.class),
+                EnumSet.allOf(IntentObjectKind.class),
                 _ -> stored.get(),
                 version,
                 0.5,
@@ -214,7 +214,8 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
             await().until(() -> edges(last()) == 4);
         }
         assertThat(updates)
-                .allMatch(each -> each instanceof DeclaredObjects.Unreadable || edges(each) >= 3);
+                .allMatch(each ->
+                        each instanceof IntentSourceReadResult.Unreadable || edges(each) >= 3);
     }
 
     @Test
@@ -231,8 +232,8 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
 
             KUBERNETES.get().restore(backup);
             await().until(() -> last().toString().contains("the API server has lost changes"));
-            assertThat(((DeclaredObjects.Snapshot) last()).rejections())
-                    .extracting(DeclaredObjects.Rejection::key)
+            assertThat(((IntentSourceReadResult.Snapshot) last()).rejections())
+                    .extracting(IntentSourceReadResult.Rejection::key)
                     .containsExactly("Node node1", "Node node3", "Node node4", "Community ended");
 
             kubectl("delete", "community", "ended");
@@ -267,7 +268,7 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
             kubectl("delete", "crd", "communities.fabedge.io");
             await().untilAsserted(() -> assertThat(last().toString()).contains("is not installed"));
             assertThat(updates)
-                    .filteredOn(DeclaredObjects.Snapshot.class::isInstance)
+                    .filteredOn(IntentSourceReadResult.Snapshot.class::isInstance)
                     .last()
                     .asString()
                     .doesNotContain("ended");
@@ -293,25 +294,28 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
             kubectl("annotate", "--overwrite", "nodes", "--all", "example.com/count=" + i);
         }
         declaredAfterRestart(stored, now -> !now.unconfirmed().isEmpty());
-        assertThat(((DeclaredObjects.Snapshot) last()).unconfirmed())
-                .extracting(DeclaredObjects.Rejection::key)
+        assertThat(((IntentSourceReadResult.Snapshot) last()).unconfirmed())
+                .extracting(IntentSourceReadResult.Rejection::key)
                 .containsExactly("NetworkPolicy default/lost", "NetworkPolicy default/deleted");
     }
 
     private List<DeclaredObject> declaredAfterRestart(
-            List<DeclaredObject> stored, Predicate<DeclaredObjects.Snapshot> condition)
+            List<DeclaredObject> stored, Predicate<IntentSourceReadResult.Snapshot> condition)
             throws IOException {
         updates.clear();
         Supplier<List<DeclaredObject>> onDisk =
-                () -> last() instanceof DeclaredObjects.Snapshot now ? now.declarations() : stored;
+                () ->
+                        last() instanceof IntentSourceReadResult.Snapshot now
+                                ? now.declarations()
+                                : stored;
         try (var source = source(ChartDeployer.cloudNodeAccess(KUBERNETES.get()), onDisk)) {
             source.start(updates::add);
             await().until(() ->
-                    last() instanceof DeclaredObjects.Snapshot now && condition.test(now));
+                    last() instanceof IntentSourceReadResult.Snapshot now && condition.test(now));
             // The source stores this version after it has published the objects.
             await().until(() -> Files.exists(state.resolve("version.networkpolicies")));
         }
-        return ((DeclaredObjects.Snapshot) last()).declarations();
+        return ((IntentSourceReadResult.Snapshot) last()).declarations();
     }
 
     @Test
@@ -346,7 +350,7 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
 
     @Test
     void followsTheInstallationAndRemovalOfTheClusterPolicyCrd() throws Exception {
-        var crd = "crd/" + IntentKind.CLUSTER_POLICY.fullName();
+        var crd = "crd/" + IntentObjectKind.CLUSTER_POLICY.fullName();
         try (var source = source(1)) {
             source.start(updates::add);
             await().until(() -> edges(last()) == 1);
@@ -368,7 +372,9 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
     }
 
     private int rejected() {
-        return last() instanceof DeclaredObjects.Snapshot whole ? whole.rejections().size() : -1;
+        return last() instanceof IntentSourceReadResult.Snapshot whole
+                ? whole.rejections().size()
+                : -1;
     }
 
     @Test

@@ -6,16 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.actors.node.NodeEntity;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.kubernetes.AcceptedResourceVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.json.Json;
-import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.kube.status.FastForwardClock;
 import io.selvedge.kube.status.KubeStatusWriter;
+import io.selvedge.kube.status.MemberClusterConditions;
 import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.FabricHealth;
@@ -116,9 +116,9 @@ class KubernetesStatusIT {
         ChartDeployer.apply(KUBERNETES.get());
         for (var kind :
                 List.of(
-                        IntentKind.ADMIN_POLICY,
-                        IntentKind.BASELINE_POLICY,
-                        IntentKind.CLUSTER_POLICY)) {
+                        IntentObjectKind.ADMIN_POLICY,
+                        IntentObjectKind.BASELINE_POLICY,
+                        IntentObjectKind.CLUSTER_POLICY)) {
             var version = kind.apiVersion().substring(kind.apiVersion().indexOf('/') + 1);
             KUBERNETES
                     .get()
@@ -171,21 +171,21 @@ class KubernetesStatusIT {
         var invited =
                 Map.of(
                         "shanghai",
-                        new ClusterSetStatus.Condition(
+                        new MemberClusterConditions.Condition(
                                 false, "AwaitingJoin", "the cluster has not joined"));
-        status.updateClusterSet(new ClusterSetStatus(invited, invited));
+        status.updateClusterSet(new MemberClusterConditions(invited, invited));
         var version = new AcceptedResourceVersionFile(state.resolve("version"));
         source =
                 new KubernetesIntentSource(
                         access,
-                        EnumSet.allOf(IntentKind.class),
+                        EnumSet.allOf(IntentObjectKind.class),
                         _ -> List.of(),
                         version,
                         0.5,
                         status);
         var effective = new EffectiveIntentBuilder(state.resolve("good"), _ -> List.of());
         source.start(declared -> {
-            if (declared instanceof DeclaredObjects.Snapshot whole) {
+            if (declared instanceof IntentSourceReadResult.Snapshot whole) {
                 try {
                     status.updateIntent(whole, effective.update("kubernetes", whole));
                 } catch (IOException e) {

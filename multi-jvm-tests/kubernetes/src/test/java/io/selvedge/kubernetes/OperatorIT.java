@@ -10,7 +10,7 @@ import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.kubernetes.AcceptedResourceVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.kube.client.KubeApiClient;
@@ -20,7 +20,7 @@ import io.selvedge.kube.model.ManagedResourceKind;
 import io.selvedge.kube.operator.KubeResourceClient;
 import io.selvedge.kube.operator.Operator;
 import io.selvedge.kube.operator.OperatorObjectCache;
-import io.selvedge.kube.setup.NodeCleanup;
+import io.selvedge.kube.setup.NodeMetadataCleanup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -100,7 +100,7 @@ class OperatorIT {
         try (var source =
                 new KubernetesIntentSource(
                         access,
-                        IntentKind.withoutServices(),
+                        IntentObjectKind.withoutServices(),
                         _ -> List.of(),
                         new AcceptedResourceVersionFile(directory.resolve("version")),
                         1,
@@ -158,11 +158,11 @@ class OperatorIT {
         try (var api = new KubeApiClient(access)) {
             var condition = Map.of("type", "SelvedgeReady", "status", "True");
             api.applyStatus(
-                    IntentKind.NODE,
+                    IntentObjectKind.NODE,
                     "selvedge",
                     new ObjectMetaBuilder().withName("edge8").build(),
                     Map.of("status", Map.of("conditions", List.of(condition))));
-            assertThat(new NodeCleanup(api).run()).isEqualTo(4);
+            assertThat(new NodeMetadataCleanup(api).run()).isEqualTo(4);
         }
         assertThat(get("nodes", "{..annotations.fabedge\\.io/subnets}")).isEqualTo("10.245.8.0/24");
         assertThat(get("node/edge8", "{.status.conditions[*].type}")).isEqualTo("Ready");

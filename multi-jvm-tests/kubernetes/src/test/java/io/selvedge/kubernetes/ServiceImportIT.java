@@ -10,9 +10,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.imports.ImportFixture;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.kubernetes.AcceptedResourceVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
@@ -78,7 +78,7 @@ class ServiceImportIT {
         source =
                 new KubernetesIntentSource(
                         access,
-                        EnumSet.allOf(IntentKind.class),
+                        EnumSet.allOf(IntentObjectKind.class),
                         _ -> List.of(),
                         new AcceptedResourceVersionFile(state.resolve("version")),
                         0.5,
@@ -89,7 +89,7 @@ class ServiceImportIT {
         var builder = new EffectiveIntentBuilder(state.resolve("good"), _ -> List.of());
         source.start(declared -> {
             try {
-                if (declared instanceof DeclaredObjects.Snapshot whole
+                if (declared instanceof IntentSourceReadResult.Snapshot whole
                         && builder.update("kubernetes", whole)
                                 instanceof IntentResult.Loaded result) {
                     loaded.set(result);
@@ -237,7 +237,7 @@ class ServiceImportIT {
                                         "svc,endpointslices,svcim",
                                         "-nshop",
                                         "-oname",
-                                        "-l" + IntentKind.IMPORT_LABEL))
+                                        "-l" + IntentObjectKind.IMPORT_LABEL))
                         .isEmpty());
         assertThat(writer.problems()).isEmpty();
         RbacAssertions.assertLeastPrivilege(KUBERNETES.get(), "selvedge-service-exports");
@@ -280,7 +280,10 @@ class ServiceImportIT {
         assertThat(get("svcim", "{.items[*].metadata.name}")).isEqualTo("till");
         try (var client = new KubeApiClient(access)) {
             var names = new ArrayList<String>();
-            client.list(IntentKind.ENDPOINTS, 100, each -> names.add(each.getMetadata().getName()));
+            client.list(
+                    IntentObjectKind.ENDPOINTS,
+                    100,
+                    each -> names.add(each.getMetadata().getName()));
             assertThat(names).isNotEmpty().noneMatch(name -> name.matches("global-.*|other-.*"));
         }
     }

@@ -76,7 +76,7 @@ final class StandaloneAuthority implements AutoCloseable {
                         .orElseThrow()
                         .open(
                                 settings,
-                                new NodeAuthority.NodeServices(
+                                new NodeAuthority.AuthorityDependencies(
                                         identity,
                                         this::view,
                                         () -> null,

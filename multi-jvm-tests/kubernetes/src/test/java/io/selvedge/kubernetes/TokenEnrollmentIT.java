@@ -11,7 +11,7 @@ import io.selvedge.join.ImpostorClient;
 import io.selvedge.join.InvitationJoin;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinServerInfo;
-import io.selvedge.join.TokenJoin;
+import io.selvedge.join.ServiceAccountTokenJoin;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.pki.IkeKeys;
@@ -212,7 +212,7 @@ class TokenEnrollmentIT {
 
     private static NodeGrant join(String token, String host) throws IOException {
         var file = Files.writeString(directory.resolve(host + ".token"), token);
-        return new TokenJoin(
+        return new ServiceAccountTokenJoin(
                         JoinServerInfo.parse(cloud.invitationIssuer().endpoint().text()),
                         file,
                         directory.resolve(host))

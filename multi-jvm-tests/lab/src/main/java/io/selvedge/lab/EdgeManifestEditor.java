@@ -4,7 +4,7 @@ package io.selvedge.lab;
 
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.apply.ManifestInputReader;
-import io.selvedge.apply.ProposedChange;
+import io.selvedge.apply.ProposedManifestChange;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.YamlText;
 import io.selvedge.intent.DeclaredObject;
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 record EdgeManifestEditor(DirectorySnapshot.Complete files, Intent intent) {
     /** Loads the current manifests from the given location. */
     static EdgeManifestEditor of(LocalAuthorityPaths location) {
-        var current = ProposedChange.of(location, ManifestChange.NONE);
+        var current = ProposedManifestChange.of(location, ManifestChange.NONE);
         if (current.before() instanceof DirectorySnapshot.Complete files
                 && current.current() instanceof IntentResult.Loaded(var intent, _, _)) {
             return new EdgeManifestEditor(files, intent);

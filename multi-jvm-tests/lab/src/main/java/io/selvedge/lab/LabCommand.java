@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.apply.ProposedChange;
-import io.selvedge.apply.Rollout;
+import io.selvedge.apply.ManifestRollout;
+import io.selvedge.apply.ProposedManifestChange;
 import io.selvedge.apply.RolloutObserver;
 import io.selvedge.cli.support.CommandGroup;
 import io.selvedge.cli.support.CommandResultPrinter;
@@ -353,9 +353,9 @@ public final class LabCommand extends CommandGroup {
             lab.checkManifests(path);
         }
         var location = lab.manifests();
-        var change = ProposedChange.of(location, path, delete);
+        var change = ProposedManifestChange.of(location, path, delete);
         var outcome =
-                new Rollout(
+                new ManifestRollout(
                                 RolloutObserver.on(location.socket()),
                                 timeout,
                                 spec.commandLine().getErr())

@@ -3,8 +3,8 @@
 package io.selvedge.lab;
 
 import io.selvedge.apply.LocalAuthorityPaths;
-import io.selvedge.apply.ProposedChange;
-import io.selvedge.apply.Rollout;
+import io.selvedge.apply.ManifestRollout;
+import io.selvedge.apply.ProposedManifestChange;
 import io.selvedge.apply.RolloutObserver;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
@@ -161,10 +161,10 @@ final class LabHostManager {
      * it. That host is not running at this point, so it could never confirm the change.
      */
     private void change(ManifestChange change) throws IOException, InterruptedException {
-        new Rollout(
+        new ManifestRollout(
                         RolloutObserver.on(location.socket()),
                         Duration.ZERO,
                         new PrintWriter(Writer.nullWriter()))
-                .apply(ProposedChange.of(location, change));
+                .apply(ProposedManifestChange.of(location, change));
     }
 }

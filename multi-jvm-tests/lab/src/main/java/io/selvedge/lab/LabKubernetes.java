@@ -7,7 +7,7 @@ import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.OfflineGrantAwaiter;
-import io.selvedge.intent.manifest.ManifestObject;
+import io.selvedge.intent.manifest.UnvalidatedManifestObject;
 import io.selvedge.lab.kubernetes.ControlPlaneCommands;
 import io.selvedge.lab.kubernetes.ControlPlaneFiles;
 import io.selvedge.lab.kubernetes.KubernetesBinaries;
@@ -262,7 +262,7 @@ final class LabKubernetes {
         LabManifests.read(paths.intent())
                 .files()
                 .forEach((file, objects) -> {
-                    if (objects.stream().map(ManifestObject::kind).allMatch(kinds)) {
+                    if (objects.stream().map(UnvalidatedManifestObject::kind).allMatch(kinds)) {
                         runKubectl("apply", "-f", file.toString());
                     }
                 });

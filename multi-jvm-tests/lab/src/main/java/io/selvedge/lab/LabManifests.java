@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import io.selvedge.intent.directory.ManifestDirectory;
+import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.manifest.ManifestException;
-import io.selvedge.intent.manifest.ManifestObject;
+import io.selvedge.intent.manifest.UnvalidatedManifestObject;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,16 +20,17 @@ import java.util.TreeMap;
  *
  * @param files the objects in each file, sorted by file path
  */
-record LabManifests(SortedMap<Path, List<ManifestObject>> files) {
+record LabManifests(SortedMap<Path, List<UnvalidatedManifestObject>> files) {
 
     /** Reads one manifest file, or all manifest files in a directory. */
     static LabManifests read(Path path) {
-        var files = new TreeMap<Path, List<ManifestObject>>();
+        var files = new TreeMap<Path, List<UnvalidatedManifestObject>>();
         try {
             if (Files.isDirectory(path)) {
                 try (var entries = Files.list(path)) {
                     entries.filter(file ->
-                                    ManifestDirectory.isManifest(file.getFileName().toString()))
+                                    ManifestDirectoryReader.isManifest(
+                                            file.getFileName().toString()))
                             .forEach(file -> files.put(file, parse(file)));
                 }
             } else {
@@ -85,7 +86,7 @@ record LabManifests(SortedMap<Path, List<ManifestObject>> files) {
         return files.values().stream()
                 .flatMap(List::stream)
                 .filter(one -> one.kind().equals(kind))
-                .map(ManifestObject::name)
+                .map(UnvalidatedManifestObject::name)
                 .toList();
     }
 
@@ -111,9 +112,9 @@ record LabManifests(SortedMap<Path, List<ManifestObject>> files) {
         }
     }
 
-    private static List<ManifestObject> parse(Path file) {
+    private static List<UnvalidatedManifestObject> parse(Path file) {
         try {
-            return ManifestObject.of(file);
+            return UnvalidatedManifestObject.of(file);
         } catch (ManifestException notYaml) {
             throw new LabException(String.valueOf(notYaml.getMessage()), notYaml);
         } catch (IOException unreadable) {

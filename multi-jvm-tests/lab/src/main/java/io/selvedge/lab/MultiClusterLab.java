@@ -3,11 +3,11 @@
 package io.selvedge.lab;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.authority.clusterset.AddressTranslationPool;
+import io.selvedge.authority.clusterset.PrefixTranslationRanges;
 import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.manifest.ManifestException;
-import io.selvedge.intent.manifest.ManifestObject;
+import io.selvedge.intent.manifest.UnvalidatedManifestObject;
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
@@ -99,7 +99,7 @@ public final class MultiClusterLab {
         var cidrs = new TreeSet<>(List.of(ClusterSetAdmission.CONTROL_RANGE));
         clusters.values().forEach(cluster -> cidrs.addAll(cluster.fabric().protectedCidrs()));
         var topology = topology();
-        var assigned = AddressTranslationPool.DEFAULT.getFirst().block(ASSIGNED_POOL_LENGTH, 0);
+        var assigned = PrefixTranslationRanges.DEFAULT.getFirst().block(ASSIGNED_POOL_LENGTH, 0);
         if (topology.sites().stream().noneMatch(site -> site.subnet().overlaps(assigned))) {
             cidrs.add(assigned);
         }
@@ -335,7 +335,7 @@ public final class MultiClusterLab {
                 .anyMatch(route -> !route.contains("default "));
     }
 
-    private List<Pod> podsOf(ManifestObject community) {
+    private List<Pod> podsOf(UnvalidatedManifestObject community) {
         var members = new TreeSet<String>();
         try {
             var spec = community.fields().find("spec");

@@ -3,7 +3,7 @@
 package io.selvedge.lab;
 
 import io.selvedge.intent.manifest.ManifestException;
-import io.selvedge.intent.manifest.ManifestObject;
+import io.selvedge.intent.manifest.UnvalidatedManifestObject;
 import io.selvedge.intent.manifest.YamlField;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,7 +70,8 @@ final class MultiClusterManifest {
         return clusters;
     }
 
-    private static List<YamlField> clusterFields(ManifestObject document) throws ManifestException {
+    private static List<YamlField> clusterFields(UnvalidatedManifestObject document)
+            throws ManifestException {
         var spec = document.fields().get("spec", "spec: { host: beijing, members: [shanghai] }");
         var unknown = spec.unknownFields(Set.of("host", "members"));
         if (!unknown.isEmpty()) {

@@ -7,7 +7,7 @@ import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.OfflineGrantAwaiter;
 import io.selvedge.enrollment.RootKeyDirectory;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.directory.ManifestDirectory;
+import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.FabricSettings;
@@ -68,7 +68,7 @@ final class OfflineLabEnroller {
     }
 
     static Intent intent(LabPaths paths) {
-        return switch (new ManifestDirectory(paths.intent()).read()) {
+        return switch (new ManifestDirectoryReader(paths.intent()).read()) {
             case IntentResult.Loaded(var intent, _, _) -> intent;
             case IntentResult.Rejected(var errors) -> throw toException(errors);
             case IntentResult.Unreadable(var reason) -> throw new LabException(reason);
@@ -108,7 +108,7 @@ final class OfflineLabEnroller {
     }
 
     private static LabFabric fabric(
-            String authorityNode, Intent intent, NodeEnrollment.Enrolled enrolled) {
+            String authorityNode, Intent intent, NodeEnrollment.EnrollmentResult enrolled) {
         var members = new TreeMap<String, LabFabric.Member>();
         for (var grant : enrolled.grants()) {
             members.put(grant.name(), member(intent, grant));

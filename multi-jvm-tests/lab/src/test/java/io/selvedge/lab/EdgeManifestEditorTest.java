@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.directory.DirectorySnapshot;
-import io.selvedge.intent.directory.ManifestDirectory;
+import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
@@ -118,7 +118,7 @@ class EdgeManifestEditorTest {
     }
 
     private EdgeManifestEditor manifests(Intent intent) {
-        var read = new ManifestDirectory(directory);
+        var read = new ManifestDirectoryReader(directory);
         return new EdgeManifestEditor((DirectorySnapshot.Complete) read.snapshot(), intent);
     }
 
@@ -127,7 +127,7 @@ class EdgeManifestEditorTest {
     }
 
     private Intent intent() {
-        var reading = new ManifestDirectory(directory).read();
+        var reading = new ManifestDirectoryReader(directory).read();
         assertThat(reading).isInstanceOf(IntentResult.Loaded.class);
         return ((IntentResult.Loaded) reading).intent();
     }

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.AuthorityDirectories.KubernetesSource;
 import io.selvedge.authority.files.AuthoritySettings;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.lab.LabNodeConfigWriter.IntentMode;
 import io.selvedge.node.settings.NodeSettings;
@@ -43,7 +43,7 @@ class LabNodeConfigWriterTest {
                 .isEqualTo(
                         new KubernetesSource(
                                 new KubeApiConnectionConfig(PATHS.kubeconfig()),
-                                EnumSet.allOf(IntentKind.class),
+                                EnumSet.allOf(IntentObjectKind.class),
                                 0.1));
     }
 

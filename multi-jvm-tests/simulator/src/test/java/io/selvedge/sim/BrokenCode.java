@@ -105,7 +105,7 @@ final class BrokenCode {
                     var reason = filter.firstEntry().getValue().reason();
                     for (int from = 0; from < 4; from++) {
                         for (int to = 0; to < 4; to++) {
-                            var pair = new FilterResource.AllowedPair(pods(from), pods(to));
+                            var pair = new FilterResource.AllowedCidrPair(pods(from), pods(to));
                             filter.put(pair.key(), new PlannedResource<>(pair, reason));
                         }
                     }

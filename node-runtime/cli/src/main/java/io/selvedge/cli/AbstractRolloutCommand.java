@@ -3,8 +3,8 @@
 package io.selvedge.cli;
 
 import io.selvedge.apply.LocalAuthorityPaths;
-import io.selvedge.apply.ProposedChange;
-import io.selvedge.apply.Rollout;
+import io.selvedge.apply.ManifestRollout;
+import io.selvedge.apply.ProposedManifestChange;
 import io.selvedge.apply.RolloutObserver;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
@@ -43,13 +43,14 @@ abstract sealed class AbstractRolloutCommand implements Callable<Integer> {
                             + " (default: ${DEFAULT-VALUE}).")
     private Duration timeout = Duration.ZERO;
 
-    abstract ProposedChange proposal(LocalAuthorityPaths location) throws IOException;
+    abstract ProposedManifestChange proposal(LocalAuthorityPaths location) throws IOException;
 
     @Override
     public final Integer call() throws IOException, InterruptedException {
         var location = manifests.location();
         var line = spec.commandLine();
-        var rollout = new Rollout(RolloutObserver.on(location.socket()), timeout, line.getErr());
+        var rollout =
+                new ManifestRollout(RolloutObserver.on(location.socket()), timeout, line.getErr());
         var proposal = proposal(location);
         if (dryRun.isSet()) {
             line.getOut().print(Terminal.wrap(DiffCommand.text(proposal.forecast())));
@@ -88,9 +89,9 @@ abstract sealed class AbstractRolloutCommand implements Callable<Integer> {
         private Path path = Path.of("");
 
         @Override
-        ProposedChange proposal(LocalAuthorityPaths location) throws IOException {
+        ProposedManifestChange proposal(LocalAuthorityPaths location) throws IOException {
 
-            return ProposedChange.of(location, path, null);
+            return ProposedManifestChange.of(location, path, null);
         }
     }
 
@@ -110,8 +111,8 @@ abstract sealed class AbstractRolloutCommand implements Callable<Integer> {
         private String file = "";
 
         @Override
-        ProposedChange proposal(LocalAuthorityPaths location) throws IOException {
-            return ProposedChange.of(location, null, file);
+        ProposedManifestChange proposal(LocalAuthorityPaths location) throws IOException {
+            return ProposedManifestChange.of(location, null, file);
         }
     }
 }

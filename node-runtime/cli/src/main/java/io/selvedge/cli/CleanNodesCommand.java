@@ -6,7 +6,7 @@ import io.selvedge.cli.kube.KubernetesOptions;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.kube.setup.NodeCleanup;
+import io.selvedge.kube.setup.NodeMetadataCleanup;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -36,12 +36,12 @@ final class CleanNodesCommand implements Callable<Integer> {
                 return dryRun.report(
                         spec.commandLine().getOut(),
                         "would remove Selvedge's conditions and annotations from %d Nodes"
-                                .formatted(new NodeCleanup(cluster).count()));
+                                .formatted(new NodeMetadataCleanup(cluster).count()));
             }
             CommandResultPrinter.print(
                     spec.commandLine().getOut(),
                     "removed Selvedge's conditions and annotations from %d Nodes"
-                            .formatted(new NodeCleanup(cluster).run()));
+                            .formatted(new NodeMetadataCleanup(cluster).run()));
         }
         return ExitCode.DONE.code();
     }

@@ -6,7 +6,7 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
-import io.selvedge.enrollment.ClusterSetJoin;
+import io.selvedge.enrollment.ClusterSetJoiner;
 import io.selvedge.enrollment.NodeEnrollment;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -31,7 +31,7 @@ abstract class ClusterSetChangeSubcommand extends ClusterSetSubcommand {
         }
         if (host == null
                 || dryRun.isSet()
-                || !new ClusterSetJoin(enrollment, InstantSource.system()).leave()) {
+                || !new ClusterSetJoiner(enrollment, InstantSource.system()).leave()) {
             throw new CommandException(
                     ExitCode.NOT_FOUND,
                     "%s is not a member of another cluster's cluster set; on a host, remove each member with 'selvedge cluster remove NAME'"

@@ -3,14 +3,14 @@
 package io.selvedge.cli;
 
 import io.selvedge.apply.LocalAuthorityPaths;
-import io.selvedge.apply.ProposedChange;
+import io.selvedge.apply.ProposedManifestChange;
 import io.selvedge.cli.kube.ProgressPoller;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.enrollment.ClusterSetInventoryEntry;
-import io.selvedge.enrollment.ClusterSetInvitations;
+import io.selvedge.enrollment.ClusterSetTokenManager;
 import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.intent.directory.ManifestChange;
@@ -87,7 +87,7 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
     @Override
     void run(LocalAuthorityPaths location, NodeEnrollment enrollment)
             throws IOException, InterruptedException {
-        var invitations = new ClusterSetInvitations(enrollment.authority());
+        var invitations = new ClusterSetTokenManager(enrollment.authority());
         var validity = valid == null ? null : DurationArgument.parse(valid);
         invitations.requireInvitable(name, validity);
         // A member that has just left remains connected for a few seconds.
@@ -183,10 +183,10 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
             }
             var manifest = translate ? empty + "spec:\n  translateCIDRs: true\n" : empty;
             var change = ManifestChange.put(file, manifest.getBytes(StandardCharsets.UTF_8));
-            var _ = ProposedChange.of(location, change).desired();
+            var _ = ProposedManifestChange.of(location, change).desired();
             if (!exists) {
                 // A token from before the Cluster was deleted must not become usable again.
-                new ClusterSetInvitations(enrollment.authority()).cancel(name);
+                new ClusterSetTokenManager(enrollment.authority()).cancel(name);
             }
             change.applyTo(location.directories().intent());
         }

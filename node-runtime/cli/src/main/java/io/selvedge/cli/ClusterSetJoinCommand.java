@@ -4,7 +4,7 @@ package io.selvedge.cli;
 
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
-import io.selvedge.enrollment.ClusterSetJoin;
+import io.selvedge.enrollment.ClusterSetJoiner;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.join.ClusterSetToken;
 import java.io.IOException;
@@ -46,7 +46,7 @@ final class ClusterSetJoinCommand extends ClusterSetChangeSubcommand {
             return;
         }
         source.requireLabNetwork();
-        new ClusterSetJoin(enrollment, InstantSource.system()).join(token);
+        new ClusterSetJoiner(enrollment, InstantSource.system()).join(token);
         print(
                 token.cluster(),
                 token.host(),

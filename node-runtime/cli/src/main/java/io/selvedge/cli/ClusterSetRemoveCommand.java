@@ -7,7 +7,7 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.ClusterSetInventoryEntry;
 import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
-import io.selvedge.enrollment.ClusterSetInvitations;
+import io.selvedge.enrollment.ClusterSetTokenManager;
 import io.selvedge.enrollment.NodeEnrollment;
 import java.io.IOException;
 import java.util.Set;
@@ -46,7 +46,7 @@ final class ClusterSetRemoveCommand extends ClusterSetChangeSubcommand {
         } else if (dryRun.isSet() && isRemovable(inventory(location, enrollment).get(name))) {
             preview("would end the membership of cluster %s and cancel its token".formatted(name));
         } else if (!dryRun.isSet()
-                && new ClusterSetInvitations(enrollment.authority()).remove(name)) {
+                && new ClusterSetTokenManager(enrollment.authority()).remove(name)) {
             print(
                     name,
                     self,

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.kube.AgentPods;
+import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.kube.KubernetesOptions;
 import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.CommandException;
@@ -125,7 +125,7 @@ final class ConsoleCommand implements Callable<Integer> {
 
     private int forwardFromCluster() throws IOException, InterruptedException {
         try (var client = kubernetes.connect()) {
-            var pods = new AgentPods(client);
+            var pods = new AgentPodClient(client);
             var pod = pods.authority();
             var answer = pods.selvedge(pod, "console", "--no-browser", "-o", "json");
             if (answer.exitCode() != 0) {
@@ -140,7 +140,7 @@ final class ConsoleCommand implements Callable<Integer> {
             var path = path(link);
             var err = spec.commandLine().getErr();
             try (var forward = pods.portForward(pod, link.port(), local);
-                    var console = new PortForwardedConsole(forward.getLocalPort(), path, err)) {
+                    var console = new PortForwardedConsoleLink(forward.getLocalPort(), path, err)) {
                 if (!console.isReachable()) {
                     throw forwardFailure(pod.name());
                 }

@@ -201,7 +201,7 @@ final class DescribeCommand implements Callable<Integer> {
         problems.add(cells.getOrDefault("CAUSE", ""));
         object.live(StatusReply.Node.class)
                 .map(StatusReply.Node::health)
-                .map(FabricStatus.Health::cause)
+                .map(FabricStatus.NodeHealthPeriod::cause)
                 .ifPresent(problems::add);
         problems.remove("");
         if (hasError && problems.isEmpty()) {

@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.apply.ProposedChange;
+import io.selvedge.apply.ProposedManifestChange;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.dryrun.DryRunResult;
-import io.selvedge.dryrun.DryRunResult.ResourceChange;
+import io.selvedge.dryrun.DryRunResult.HostResourceChange;
 import io.selvedge.dryrun.PolicyDiff;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -46,7 +46,7 @@ final class DiffCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
 
-    @Mixin private PathArgument pathArgument = new PathArgument();
+    @Mixin private ManifestPathArgument pathArgument = new ManifestPathArgument();
 
     @Option(
             names = "--delete",
@@ -72,7 +72,8 @@ final class DiffCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
 
-        var proposal = ProposedChange.preview(manifests.location(), pathArgument.get(), delete);
+        var proposal =
+                ProposedManifestChange.preview(manifests.location(), pathArgument.get(), delete);
         var forecast = proposal.forecast();
         var notes =
                 proposal.notes().stream().map("! %s\n"::formatted).collect(Collectors.joining());
@@ -131,7 +132,7 @@ final class DiffCommand implements Callable<Integer> {
                         forecast.summary());
     }
 
-    private static String planText(Map<String, List<ResourceChange>> plans) {
+    private static String planText(Map<String, List<HostResourceChange>> plans) {
         var text = new StringBuilder();
         plans.forEach((name, changes) -> {
             var table = new TextTable("", "COMPONENT", "RESOURCE", "REASON");
@@ -157,7 +158,7 @@ final class DiffCommand implements Callable<Integer> {
                     "%s %s on %s\n    from    %s\n    to      %s\n    reason  %s\n"
                             .formatted(
                                     change.action().sign(),
-                                    change.action() == DryRunResult.Action.ADD
+                                    change.action() == DryRunResult.ChangeKind.ADD
                                             ? "allowed"
                                             : "blocked",
                                     change.ports(),

@@ -3,8 +3,8 @@
 package io.selvedge.cli;
 
 import io.selvedge.dryrun.DryRunResult;
-import io.selvedge.dryrun.DryRunResult.Action;
-import io.selvedge.dryrun.DryRunResult.ResourceChange;
+import io.selvedge.dryrun.DryRunResult.ChangeKind;
+import io.selvedge.dryrun.DryRunResult.HostResourceChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,38 +21,39 @@ import java.util.Map;
 record DiffOutput(
         List<Node> nodes,
         List<Tunnel> tunnels,
-        List<FilterPair> filterPairs,
+        List<NodePairFirewallRule> filterPairs,
         List<Connection> connections,
-        List<Resource> resources,
+        List<ChangedResource> resources,
         boolean connectionsComplete,
         List<String> policyNotes,
         List<String> problems) {
     /** A changed node. The change takes effect only if the node is enrolled. */
-    record Node(Action action, String name, String message, boolean enrolled) {}
+    record Node(ChangeKind action, String name, String message, boolean enrolled) {}
 
-    record Tunnel(Action action, List<String> ends, String why) {}
+    record Tunnel(ChangeKind action, List<String> ends, String why) {}
 
     /** A firewall rule between two nodes, with the pod CIDRs of each end. */
-    record FilterPair(Action action, List<String> ends, List<String> pods, String why) {}
+    record NodePairFirewallRule(
+            ChangeKind action, List<String> ends, List<String> pods, String why) {}
 
     record Connection(
-            Action action, List<String> from, List<String> to, String ports, String why) {}
+            ChangeKind action, List<String> from, List<String> to, String ports, String why) {}
 
     /** A tunnel, route or rule on one host, with the records that cause the change. */
-    record Resource(
-            Action action,
+    record ChangedResource(
+            ChangeKind action,
             String node,
             String part,
             String resource,
             String why,
             List<String> records) {}
 
-    static DiffOutput of(DryRunResult forecast, Map<String, List<ResourceChange>> plans) {
-        var resources = new ArrayList<Resource>();
+    static DiffOutput of(DryRunResult forecast, Map<String, List<HostResourceChange>> plans) {
+        var resources = new ArrayList<ChangedResource>();
         plans.forEach((node, changes) ->
                 changes.forEach(each ->
                         resources.add(
-                                new Resource(
+                                new ChangedResource(
                                         each.action(),
                                         node,
                                         each.part(),
@@ -77,7 +78,7 @@ record DiffOutput(
                         .toList(),
                 forecast.pairs().stream()
                         .map(each ->
-                                new FilterPair(
+                                new NodePairFirewallRule(
                                         each.action(),
                                         List.of(each.low(), each.high()),
                                         List.of(each.lowPods(), each.highPods()),

@@ -3,7 +3,7 @@
 package io.selvedge.cli;
 
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.UsedHostPrefixes;
+import io.selvedge.authority.HostCidrsInUse;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.enrollment.AuthorityDirectory;
@@ -112,7 +112,7 @@ final class EnrollNodeCommand implements Callable<Integer> {
         var settings = JournalSettings.parse(journal(), passwordFile, authority);
         GrantAwaiter issuer =
                 from == null
-                        ? new OfflineGrantAwaiter(settings, UsedHostPrefixes.read())
+                        ? new OfflineGrantAwaiter(settings, HostCidrsInUse.read())
                         : new OnlineGrantAwaiter(from, TIMEOUT);
         var enrollment = new NodeEnrollment(new AuthorityDirectory(authority), manifests, issuer);
         var directories = directories(enrollment);

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.cli.kube.AgentPods;
-import io.selvedge.cli.kube.DownloadedFile;
+import io.selvedge.cli.kube.AgentPodClient;
+import io.selvedge.cli.kube.AtomicPrivateFileWriter;
 import io.selvedge.cli.kube.FabricSupportBundle;
-import io.selvedge.cli.kube.KubernetesBundleSources;
 import io.selvedge.cli.kube.KubernetesOptions;
+import io.selvedge.cli.kube.KubernetesSupportCollector;
 import io.selvedge.cli.node.SupportBundleCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
@@ -91,7 +91,7 @@ final class FabricSupportBundleCommand implements Callable<Integer> {
         if (to.equals("-")) {
             collect(System.out);
         } else {
-            var _ = DownloadedFile.replace(Path.of(to), this::collect);
+            var _ = AtomicPrivateFileWriter.replace(Path.of(to), this::collect);
         }
         notes.add(
                 "the bundle contains the IP addresses and node names of this fabric: review it"
@@ -122,9 +122,9 @@ final class FabricSupportBundleCommand implements Callable<Integer> {
             collectLab(out);
         } else {
             try (var client = cluster.connect()) {
-                var sources = new KubernetesBundleSources(client);
+                var sources = new KubernetesSupportCollector(client);
                 if (node != null) {
-                    out.write(sources.nodeBundle(new AgentPods(client).onNode(node)));
+                    out.write(sources.nodeBundle(new AgentPodClient(client).onNode(node)));
                 } else {
                     var bundle = new FabricSupportBundle();
                     sources.addTo(bundle);
@@ -151,9 +151,9 @@ final class FabricSupportBundleCommand implements Callable<Integer> {
         }
         var bundle = new FabricSupportBundle();
         var authority = lab.config().orElseThrow();
-        for (var command : KubernetesBundleSources.AUTHORITY_COMMANDS) {
+        for (var command : KubernetesSupportCollector.AUTHORITY_COMMANDS) {
             bundle.addText(
-                    KubernetesBundleSources.fileOf(command), () -> outputOf(command, authority));
+                    KubernetesSupportCollector.fileOf(command), () -> outputOf(command, authority));
         }
         configs.forEach(
                 (name, file) -> bundle.addNode(name, () -> localBundle(file, new ArrayList<>())));

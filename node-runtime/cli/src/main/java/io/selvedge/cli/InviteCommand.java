@@ -11,7 +11,7 @@ import io.selvedge.cli.support.Terminal;
 import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.InvitationState;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.TokenSettings;
+import io.selvedge.enrollment.ServiceAccountJoinSettings;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.join.Invitation;
 import io.selvedge.node.settings.NodeIdentity;
@@ -140,7 +140,8 @@ final class InviteCommand implements Callable<Integer> {
             throws IOException {
 
         var tokenSettings =
-                TokenSettings.of(settings, AuthoritySettings.of(settings).directories());
+                ServiceAccountJoinSettings.of(
+                        settings, AuthoritySettings.of(settings).directories());
         if (tokenSettings == null) {
             throw new CommandException(
                     ExitCode.USAGE,
@@ -163,7 +164,7 @@ final class InviteCommand implements Callable<Integer> {
                                 + " for audience %s:%n%n  selvedge join %s --token-file"
                                 + " FILE%n",
                         tokenSettings.serviceAccount(),
-                        TokenSettings.audience(endpoint.fabric()),
+                        ServiceAccountJoinSettings.audience(endpoint.fabric()),
                         endpoint.text());
         return ExitCode.DONE.code();
     }

@@ -5,14 +5,14 @@ package io.selvedge.cli;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.apply.ObjectKindNames;
-import io.selvedge.cli.kube.AgentPods;
+import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.kube.CommandInPod;
 import io.selvedge.cli.kube.KubeconfigArguments;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.FileDescriptor;
@@ -95,7 +95,7 @@ final class KubernetesCommandRouter {
     /** Returns whether picocli gets an option, either to use it or to reject it. */
     private boolean isForCommand(String option) {
         return option.equals("--namespace")
-                ? !AgentPods.NAMESPACE.equals(given.value(option))
+                ? !AgentPodClient.NAMESPACE.equals(given.value(option))
                         || OBJECT_COMMANDS.contains(command.name())
                 : command.findOption(option) != null || runsOnWorkstation();
     }
@@ -150,7 +150,7 @@ final class KubernetesCommandRouter {
             throws IOException, InterruptedException {
         var parsed = call.asCommandLineList().getLast().getParseResult();
         try (var client = given.cluster().connect()) {
-            var pods = new AgentPods(client);
+            var pods = new AgentPodClient(client);
             var forwarded = CommandInPod.of(call, in);
             var namespace = client.fabric8().getNamespace();
             if (name.matches("get|describe") && namespace != null && lacksNamespace(parsed)) {
@@ -200,7 +200,7 @@ final class KubernetesCommandRouter {
     private @Nullable String createCluster(KubeApiClient client, ParseResult parsed)
             throws IOException {
         var name = parsed.matchedPositionalValue(0, "");
-        var path = KubeApiClient.path(IntentKind.CLUSTER);
+        var path = KubeApiClient.path(IntentObjectKind.CLUSTER);
         if (!name.matches("[a-z0-9][-a-z0-9]*")) {
             return null;
         }
@@ -215,7 +215,7 @@ final class KubernetesCommandRouter {
             return null;
         }
         var cluster = KubeApiClient.JSON.createObjectNode();
-        cluster.put("apiVersion", IntentKind.CLUSTER.apiVersion()).put("kind", "Cluster");
+        cluster.put("apiVersion", IntentObjectKind.CLUSTER.apiVersion()).put("kind", "Cluster");
         cluster.putObject("metadata").put("name", name);
         if (translate) {
             cluster.putObject("spec").put("translateCIDRs", true);

@@ -115,7 +115,9 @@ record ListedObject(
                 var node = live(StatusReply.Node.class);
                 cells.put(
                         "HEALTH",
-                        text(node.map(StatusReply.Node::health).map(FabricStatus.Health::state)));
+                        text(
+                                node.map(StatusReply.Node::health)
+                                        .map(FabricStatus.NodeHealthPeriod::state)));
                 cells.put("ROLES", text(node.map(StatusReply.Node::roles)));
                 // A node without a site label forms its own site.
                 cells.put(

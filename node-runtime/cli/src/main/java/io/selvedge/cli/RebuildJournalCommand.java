@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.authority.recovery.AuthorityRebuilder;
 import io.selvedge.authority.recovery.AuthorityStorage;
 import io.selvedge.cli.support.CommandException;
@@ -95,7 +95,7 @@ final class RebuildJournalCommand implements Callable<Integer> {
         var successor =
                 rootKey == null || !newKey
                         ? null
-                        : rebuilder.createSuccessor(RecordKeyFile.read(rootKey));
+                        : rebuilder.createSuccessor(RecordSigningKeyFile.read(rootKey));
         var rebuilt =
                 rebuilder.rebuild(authority == null ? null : RecordPublicKey.ofHex(authority));
         if (rebuilt.narrow() != null && !confirmedComplete && !from.contains(location.dataDir())) {

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.authority.recovery.AuthorityRebuilder;
-import io.selvedge.authority.recovery.AuthorityRebuilder.KeyRevocation;
+import io.selvedge.authority.recovery.AuthorityRebuilder.AuthorityKeyRevocation;
 import io.selvedge.authority.recovery.AuthorityStorage;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
@@ -72,7 +72,7 @@ final class RetireAuthorityCommand implements Callable<Integer> {
                 authority == null
                         ? rebuilder.replacedAuthority()
                         : RecordPublicKey.ofHex(authority);
-        var retirement = rebuilder.retire(RecordKeyFile.read(rootKey), key);
+        var retirement = rebuilder.retire(RecordSigningKeyFile.read(rootKey), key);
         requireSafeToRetire(location, retirement);
         if (dryRun.isSet()) {
             return dryRun.report(
@@ -89,7 +89,7 @@ final class RetireAuthorityCommand implements Callable<Integer> {
         return 0;
     }
 
-    private void requireSafeToRetire(AuthorityStorage location, KeyRevocation retirement) {
+    private void requireSafeToRetire(AuthorityStorage location, AuthorityKeyRevocation retirement) {
         var orphaned = retirement.orphanedNodes();
         if (orphaned.contains(location.node())) {
             throw new CommandException(

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.apply.ProposedChange;
+import io.selvedge.apply.ProposedManifestChange;
 import io.selvedge.apply.ValidationResult;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
@@ -32,7 +32,7 @@ final class ValidateCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private ManifestSourceOptions manifests = new ManifestSourceOptions();
 
-    @Mixin private PathArgument pathArgument = new PathArgument();
+    @Mixin private ManifestPathArgument pathArgument = new ManifestPathArgument();
 
     @Override
     public Integer call() throws IOException {
@@ -52,7 +52,8 @@ final class ValidateCommand implements Callable<Integer> {
             return ValidationResult.of(manifests.location());
         }
         return manifests.isSpecified()
-                ? ValidationResult.of(ProposedChange.preview(manifests.location(), path, null))
+                ? ValidationResult.of(
+                        ProposedManifestChange.preview(manifests.location(), path, null))
                 : ValidationResult.standalone(path);
     }
 }

@@ -9,7 +9,7 @@ import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.authority.IntentCommandRouter;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.fabric.FabricEvent;
-import io.selvedge.actors.fabric.FabricMemberIndex;
+import io.selvedge.actors.fabric.FabricInventorySnapshot;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.authority.clusterset.JoinedHostCluster;
 import io.selvedge.authority.files.ClusterSetStore;
@@ -21,7 +21,7 @@ import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
@@ -132,7 +132,7 @@ class AuthorityCommandTest {
                                 new RecordVersion(1, 1_000),
                                 Revocation.ofNode(
                                         key,
-                                        new Revocation.KeyOwner(
+                                        new Revocation.RevokedKeyOwner(
                                                 new Subject(CLUSTER, "uid-3"),
                                                 "edge3",
                                                 IpAddress.parse("100.64.200.3")))));
@@ -330,7 +330,7 @@ class AuthorityCommandTest {
                             cidrs("10.244.%d.0/24".formatted(number++)),
                             List.of(),
                             new TreeSet<>(),
-                            CloudToEdgePolicy.PODS_ONLY,
+                            CloudToEdgeAccess.PODS_ONLY,
                             0));
             var ike = IkeKeys.generate(RANDOM).ikeKey();
             keys.put(name, new NodeKeys(keysOf(name).recordKey(), ike));
@@ -359,7 +359,7 @@ class AuthorityCommandTest {
                                 PolicyIntent.EMPTY),
                         keys);
         var host = new InMemoryAuthority(CLUSTER, signer(authority), RANDOM);
-        router.fabricCommands(FabricMemberIndex.EMPTY, cidrs(), Bytes.of(new byte[32]))
+        router.fabricCommands(FabricInventorySnapshot.EMPTY, cidrs(), Bytes.of(new byte[32]))
                 .outgoing()
                 .forEach(host::send);
         host.settle();

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.actors.audit.MemoryAuditTrail;
 import io.selvedge.api.AuditApi;
-import io.selvedge.api.LiveFabricStatus;
+import io.selvedge.api.InMemoryAuthorityStatus;
 import io.selvedge.api.SampleAuditHistory;
 import io.selvedge.cli.node.LazySubcommands;
 import io.selvedge.cli.node.NodeMain;
@@ -180,7 +180,7 @@ class AuthorityCommandsTest {
                 new AuditApi(
                         new MemoryAuditTrail(),
                         InstantSource.fixed(SampleAuditHistory.END),
-                        () -> new LiveFabricStatus(Map.of(), List.of(), null),
+                        () -> new InMemoryAuthorityStatus(Map.of(), List.of(), null),
                         SampleAuditHistory::diagnosticsReply);
         open(api);
         var wait = Duration.ofMillis(10);

@@ -66,7 +66,7 @@ class ConsoleCommandTest {
         server.start();
         int port = server.getAddress().getPort();
         try (var console =
-                new PortForwardedConsole(port, "/login?token=abc", new PrintWriter(err))) {
+                new PortForwardedConsoleLink(port, "/login?token=abc", new PrintWriter(err))) {
             var page = console.writeRedirectPage(directory);
 
             assertThat(page)
@@ -81,7 +81,7 @@ class ConsoleCommandTest {
         assertThat(directory).isEmptyDirectory();
         assertThat(err.toString()).isEmpty();
 
-        new PortForwardedConsole(port, "/login?token=abc", new PrintWriter(err)).close();
+        new PortForwardedConsoleLink(port, "/login?token=abc", new PrintWriter(err)).close();
         assertThat(err.toString()).contains("failed to end the console's session");
     }
 

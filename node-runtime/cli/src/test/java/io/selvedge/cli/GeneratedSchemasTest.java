@@ -27,11 +27,11 @@ import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.ConvergenceReply;
+import io.selvedge.node.diagnostics.DnsResolveReply;
 import io.selvedge.node.diagnostics.ExplainReply;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.PingReply;
-import io.selvedge.node.diagnostics.ResolveReply;
-import io.selvedge.node.diagnostics.ServiceReply;
+import io.selvedge.node.diagnostics.ServiceEndpointsReply;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
@@ -69,13 +69,13 @@ class GeneratedSchemasTest {
         "edge, explain, node.diagnostics.ExplainReply",
         "edge, ping, node.diagnostics.PingReply",
         "edge, queries, node.diagnostics.DnsLogReply$Entry",
-        "edge, resolve, node.diagnostics.ResolveReply",
-        "edge, service, node.diagnostics.ServiceReply",
+        "edge, resolve, node.diagnostics.DnsResolveReply",
+        "edge, service, node.diagnostics.ServiceEndpointsReply",
         "edge, status, node.diagnostics.NodeStatus",
         "edge, version, cli.node.VersionCommand$Output",
         "cli, cluster-membership, cli.ClusterSetSubcommand$Output",
         "cli, cluster-token, cli.ClusterSetInviteCommand$Output",
-        "cli, connectivity, cli.connectivity.ConnectivityReport$Output",
+        "cli, connectivity, cli.connectivity.ConnectivityReportFormatter$Output",
         "cli, console, console.ConsoleLink",
         "cli, describe, cli.DescribeCommand$Output",
         "cli, get, cli.GetCommand$Output",
@@ -110,8 +110,8 @@ class GeneratedSchemasTest {
                         FabricHealth.class,
                         HistoryReply.class,
                         PingReply.class,
-                        ResolveReply.class,
-                        ServiceReply.class,
+                        DnsResolveReply.class,
+                        ServiceEndpointsReply.class,
                         StatusReply.class,
                         TopologyReply.class)
                 .forEach(builder::createSchemaReference);

@@ -13,7 +13,7 @@ import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.JoinListener;
-import io.selvedge.enrollment.TokenAdmission;
+import io.selvedge.enrollment.ServiceAccountJoinValidator;
 import io.selvedge.join.Invitation;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
@@ -92,7 +92,7 @@ class InviteCommandTest {
                                 TlsContexts.of(TlsStores.in(temp.resolve("cloud1"))),
                                 CloudNodeOptions.enrollment(
                                         LocalAuthorityPaths.of(temp.resolve("node.conf"))),
-                                TokenAdmission.NONE,
+                                ServiceAccountJoinValidator.NONE,
                                 InstantSource.system()));
     }
 

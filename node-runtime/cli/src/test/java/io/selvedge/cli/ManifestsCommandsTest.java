@@ -8,9 +8,9 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.apply.DemoCloudNode;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.directory.ManifestDirectory;
+import io.selvedge.intent.IntentSourceReadResult;
+import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.IntentHash;
 import io.selvedge.intent.manifest.ManifestReader;
@@ -461,7 +461,7 @@ class ManifestsCommandsTest {
         }
         var _ =
                 new EffectiveIntentBuilder(directory.resolve("last-good-manifests"), _ -> List.of())
-                        .update("Kubernetes", DeclaredObjects.Snapshot.concat(parts));
+                        .update("Kubernetes", IntentSourceReadResult.Snapshot.concat(parts));
         var key = demo.directory().resolve("authority/authority.key");
         var config =
                 Files.readString(demo.config())
@@ -559,7 +559,8 @@ class ManifestsCommandsTest {
 
     private static String desiredHash() {
         var declared =
-                (DeclaredObjects.Snapshot) new ManifestDirectory(demo.manifests()).declared();
+                (IntentSourceReadResult.Snapshot)
+                        new ManifestDirectoryReader(demo.manifests()).declared();
         var lastGood = demo.directory().resolve("authority/last-good-manifests");
         var reading = new EffectiveIntentBuilder(lastGood, _ -> List.of()).preview("", declared);
         return IntentHash.of(((IntentResult.Loaded) reading).good());

@@ -10,11 +10,11 @@ import io.selvedge.actors.behavior.LocalEntityClient;
 import io.selvedge.actors.persistence.CloudNodeCountCheck;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.authority.files.AuthoritySettings;
-import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.directory.ManifestDirectory;
+import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
@@ -26,7 +26,7 @@ import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.plan.Planner;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.node.RecordReplica;
 import io.selvedge.replication.node.ReplicaEffect;
 import io.selvedge.replication.node.ReplicaInput;
@@ -88,7 +88,7 @@ final class RunbookFabric implements AutoCloseable {
                     new RecordReplica(
                             new RecordReplica.Identity(
                                     identity.subject(), identity.signer(), identity.root()),
-                            new RecordSet(file.load().records()),
+                            new IndexedRecordSet(file.load().records()),
                             new RecordVersion(1, 0),
                             verifier,
                             GossipSettings.DEFAULT);
@@ -152,14 +152,14 @@ final class RunbookFabric implements AutoCloseable {
         var running = running(name);
         var settings = AuthoritySettings.of(running.settings);
         var directories = Objects.requireNonNull(settings.directories());
-        var signer = RecordKeyFile.read(settings.key());
+        var signer = RecordSigningKeyFile.read(settings.key());
         assertThat(running.node.view().isAuthority(signer.key()))
                 .as("the authority key of %s is trusted", name)
                 .isTrue();
         assertThat(running.node.view().isRevoked(signer.key()))
                 .as("the authority key of %s is revoked", name)
                 .isFalse();
-        var read = new ManifestDirectory(directories.intent()).read();
+        var read = new ManifestDirectoryReader(directories.intent()).read();
         assertThat(read).isInstanceOf(IntentResult.Loaded.class);
         var intent = ((IntentResult.Loaded) read).intent();
         var keys = new RegistrationStore(directories.registrations()).read().byNode();

@@ -16,7 +16,7 @@ import io.selvedge.dns.zone.LocalDnsZones;
 import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.driver.pods.CriParsers;
 import io.selvedge.explain.ConnectivityExplainer;
-import io.selvedge.explain.ConnectivitySnapshot;
+import io.selvedge.explain.ConnectivityExplainerInputs;
 import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.join.Invitation;
 import io.selvedge.join.JoinRequest;
@@ -31,7 +31,7 @@ import io.selvedge.pki.CertificateRequest;
 import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.node.RecordReplica;
 import io.selvedge.replication.node.ReplicaInput;
 import io.selvedge.replication.record.RecordVerifier;
@@ -157,8 +157,8 @@ enum FuzzTarget {
                         SampleAuditHistory::liveStatus,
                         SampleAuditHistory::diagnosticsReply);
         static final SmallFabric FABRIC = new SmallFabric("127.0.86.0/24", 2);
-        static final ConnectivitySnapshot NOW =
-                new ConnectivitySnapshot(
+        static final ConnectivityExplainerInputs NOW =
+                new ConnectivityExplainerInputs(
                         FABRIC.view(),
                         FABRIC.plan(1),
                         new TreeMap<>(),
@@ -200,7 +200,7 @@ enum FuzzTarget {
                 WRITER.write(
                         query,
                         answer,
-                        DnsResponseWriter.ServerFlags.AUTHORITATIVE_RECURSIVE,
+                        DnsResponseWriter.AaRaHeaderFlags.AUTHORITATIVE_RECURSIVE,
                         size,
                         query.cookie());
             }
@@ -219,7 +219,7 @@ enum FuzzTarget {
                     new RecordReplica(
                             new RecordReplica.Identity(
                                     identity.subject(), identity.signer(), identity.root()),
-                            new RecordSet(),
+                            new IndexedRecordSet(),
                             new RecordVersion(1, 0),
                             new RecordVerifier(),
                             GossipSettings.DEFAULT);

@@ -9,7 +9,7 @@ import io.selvedge.actors.audit.AuditTrail;
 import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.AuditUnavailableException;
 import io.selvedge.actors.audit.FabricStatus;
-import io.selvedge.actors.audit.NodeNameHistoryQuery;
+import io.selvedge.actors.audit.HistoryQueryByNodeName;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.json.Json;
 import io.selvedge.model.DidYouMean;
@@ -49,7 +49,7 @@ public final class AuditApi {
 
     private final AuditTrail trail;
     private final InstantSource clock;
-    private final Supplier<LiveFabricStatus> liveStatus;
+    private final Supplier<InMemoryAuthorityStatus> liveStatus;
     private final Function<DiagnosticsRequest, ApiResponse> diagnostics;
 
     /**
@@ -63,7 +63,7 @@ public final class AuditApi {
     public AuditApi(
             AuditTrail trail,
             InstantSource clock,
-            Supplier<LiveFabricStatus> liveStatus,
+            Supplier<InMemoryAuthorityStatus> liveStatus,
             Function<DiagnosticsRequest, ApiResponse> diagnostics) {
         this.trail = trail;
         this.clock = clock;
@@ -113,7 +113,7 @@ public final class AuditApi {
                                                 status,
                                                 request.text("at") == null
                                                         ? liveStatus.get()
-                                                        : LiveFabricStatus.UNKNOWN,
+                                                        : InMemoryAuthorityStatus.UNKNOWN,
                                                 clusters(request)));
                 case "/v1/topology" ->
                         statusAt(request, status -> TopologyReply.of(status, clusters(request)));
@@ -191,7 +191,7 @@ public final class AuditApi {
                         request.number("after", 0),
                         Math.clamp(request.number("limit", DEFAULT_LIMIT), 0, Integer.MAX_VALUE),
                         request.flag("notes", true));
-        var history = new NodeNameHistoryQuery(trail);
+        var history = new HistoryQueryByNodeName(trail);
         var found = history.query(query);
         return switch (found.result()) {
             case HistoryResult.Entries entries ->
@@ -203,9 +203,9 @@ public final class AuditApi {
                                             .map(each ->
                                                     HistoryReply.entry(each, history::withNames))
                                             .toList()));
-            case HistoryResult.Unknown(var name, var suggestions) ->
+            case HistoryResult.EntityNotFound(var name, var suggestions) ->
                     notFound(query.kind(), name, suggestions);
-            case HistoryResult.Ambiguous(var name, var kinds) ->
+            case HistoryResult.AmbiguousEntityName(var name, var kinds) ->
                     ApiResponse.problem(
                             400,
                             "the name '%s' is ambiguous (matches %s): specify the kind"

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record StatusReply(
         Instant at,
-        AuditFact.@Nullable OfFabric fabric,
+        AuditFact.@Nullable DeclaredFabricSettings fabric,
         List<Node> nodes,
         List<FabricStatus.Tunnel> tunnels,
         List<FabricStatus.Community> communities,
@@ -49,11 +49,11 @@ public record StatusReply(
             @Nullable String fabricAddress,
             List<String> podCidrs,
             @Nullable String problem,
-            FabricStatus.@Nullable Health health,
+            FabricStatus.@Nullable NodeHealthPeriod health,
             @Nullable Instant lastSeen) {}
 
     static StatusReply of(
-            FabricStatus status, LiveFabricStatus live, List<RemoteClusterReport> clusters) {
+            FabricStatus status, InMemoryAuthorityStatus live, List<RemoteClusterReport> clusters) {
         var nodes =
                 status.nodes().stream()
                         .map(each ->

@@ -16,7 +16,7 @@ import java.util.List;
 public record TopologyReply(
         Instant at,
         List<FabricTopology.Site> sites,
-        List<FabricTopology.Link> links,
+        List<FabricTopology.PlannedTunnelLink> links,
         List<RemoteClusterReport> clusters) {
     static TopologyReply of(FabricStatus status, List<RemoteClusterReport> clusters) {
         var topology = FabricTopology.of(status);

@@ -4,12 +4,12 @@ package io.selvedge.apply;
 
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.AuthoritySettings;
-import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.dryrun.FabricSnapshot;
-import io.selvedge.intent.directory.ManifestDirectory;
+import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.model.IpAddress;
@@ -56,11 +56,11 @@ public record LocalAuthorityPaths(NodeSettings node, AuthorityDirectories direct
         return new LocalAuthorityPaths(node, authority.directories(), authority.key());
     }
 
-    public ManifestDirectory manifests() {
+    public ManifestDirectoryReader manifests() {
         if (directories.cluster() != null) {
             throw new CommandException(ExitCode.USAGE, USE_KUBECTL);
         }
-        return new ManifestDirectory(directories.intent());
+        return new ManifestDirectoryReader(directories.intent());
     }
 
     /**
@@ -107,7 +107,7 @@ public record LocalAuthorityPaths(NodeSettings node, AuthorityDirectories direct
         return new FabricSnapshot(
                 identity.subject().cluster(),
                 identity.root(),
-                RecordKeyFile.read(key).key(),
+                RecordSigningKeyFile.read(key).key(),
                 stored,
                 registered.byNode());
     }

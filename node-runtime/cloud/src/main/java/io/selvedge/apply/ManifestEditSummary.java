@@ -3,7 +3,7 @@
 package io.selvedge.apply;
 
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentSourceReadResult;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,7 +20,7 @@ final class ManifestEditSummary {
      * Returns one summary line for each file whose objects differ between the two sets of
      * manifests.
      */
-    static List<String> describe(DeclaredObjects before, DeclaredObjects after) {
+    static List<String> describe(IntentSourceReadResult before, IntentSourceReadResult after) {
         var oldObjects = objects(before);
         var newObjects = objects(after);
         var editsByFile = new TreeMap<String, List<String>>();
@@ -36,9 +36,9 @@ final class ManifestEditSummary {
                 .toList();
     }
 
-    private static Map<String, DeclaredObject> objects(DeclaredObjects declared) {
+    private static Map<String, DeclaredObject> objects(IntentSourceReadResult declared) {
         var objects = new LinkedHashMap<String, DeclaredObject>();
-        if (declared instanceof DeclaredObjects.Snapshot(var all, _)) {
+        if (declared instanceof IntentSourceReadResult.Snapshot(var all, _)) {
             all.forEach(object -> objects.put(object.key(), object));
         }
         return objects;

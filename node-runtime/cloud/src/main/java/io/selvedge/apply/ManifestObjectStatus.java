@@ -3,8 +3,8 @@
 package io.selvedge.apply;
 
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.SourceLocation;
@@ -58,7 +58,7 @@ public record ManifestObjectStatus(
                     .toList();
         }
         var manifests = location.manifests();
-        if (!(manifests.declared() instanceof DeclaredObjects.Snapshot whole)) {
+        if (!(manifests.declared() instanceof IntentSourceReadResult.Snapshot whole)) {
             return List.of();
         }
         var result = location.effectiveIntent().preview(manifests.name(), whole);

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -73,7 +73,7 @@ public final class ObjectKindNames {
 
     private static Map<String, String> byName() {
         var kinds = new ArrayList<>(List.of(TUNNEL, SERVICE_IMPORT, ENROLLMENT));
-        for (var kind : IntentKind.values()) {
+        for (var kind : IntentObjectKind.values()) {
             kinds.add(kind.kindName());
         }
         var names = new HashMap<>(SHORT_NAMES);

@@ -4,10 +4,10 @@ package io.selvedge.apply;
 
 import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.intent.DeclaredObject.OfNode;
-import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.directory.ManifestChange;
-import io.selvedge.intent.directory.ManifestDirectory;
+import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
@@ -42,8 +42,8 @@ public record ValidationResult(List<String> errors, String successMessage, List<
     public static ValidationResult standalone(Path path) throws IOException {
 
         var files = ManifestInputReader.standalone(path);
-        if (!(new ManifestDirectory(path).declared(files)
-                instanceof DeclaredObjects.Snapshot whole)) {
+        if (!(new ManifestDirectoryReader(path).declared(files)
+                instanceof IntentSourceReadResult.Snapshot whole)) {
             throw new IllegalStateException(
                     "internal error: the manifest files were read, but parsing them returned no"
                             + " set of objects to validate");
@@ -73,7 +73,7 @@ public record ValidationResult(List<String> errors, String successMessage, List<
     }
 
     /** Validates a proposed change in the same way as the authority would. */
-    public static ValidationResult of(ProposedChange proposal) {
+    public static ValidationResult of(ProposedManifestChange proposal) {
         return new ValidationResult(
                 format(proposal.errors()),
                 "the change is valid; the authority would accept it",
@@ -82,7 +82,7 @@ public record ValidationResult(List<String> errors, String successMessage, List<
 
     /** Validates the manifests that the authority currently reads. */
     public static ValidationResult of(LocalAuthorityPaths location) {
-        var proposal = ProposedChange.of(location, ManifestChange.NONE);
+        var proposal = ProposedManifestChange.of(location, ManifestChange.NONE);
         return of(
                 proposal.current().errors(),
                 "all manifests in %s are valid".formatted(location.directories().intent()),

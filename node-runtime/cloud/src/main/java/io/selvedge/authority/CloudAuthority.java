@@ -16,18 +16,18 @@ import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.api.AuditApi;
 import io.selvedge.api.AuthorityApi;
-import io.selvedge.api.LiveFabricStatus;
+import io.selvedge.api.InMemoryAuthorityStatus;
 import io.selvedge.authority.files.AuthorityDirectories;
-import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.bootstrap.AkkaClusterBootstrap;
 import io.selvedge.bootstrap.CloudNodeDiscoverySources;
 import io.selvedge.console.ConsoleDataSources;
 import io.selvedge.console.ConsoleServer;
-import io.selvedge.imports.DerivedServiceAllocator;
+import io.selvedge.imports.DerivedServiceIpAllocator;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.kube.control.LoopClock;
-import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.kube.status.KubeStatusWriter;
+import io.selvedge.kube.status.MemberClusterConditions;
 import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.membership.ReloadingTlsContext;
 import io.selvedge.membership.TlsStores;
@@ -38,7 +38,7 @@ import io.selvedge.node.NodeAuthority;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.report.ReportSink;
-import io.selvedge.node.status.IntentSourceState;
+import io.selvedge.node.status.StaleIntentReasons;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
@@ -146,7 +146,7 @@ public final class CloudAuthority implements NodeAuthority {
             ObjectListener objects)
             throws IOException {
         var signer =
-                RecordKeyFile.read(
+                RecordSigningKeyFile.read(
                         parameters.key(),
                         "copy the authority's signing key to this path on every cloud node");
         var cores = new EntityFactory(parameters.cluster(), signer);
@@ -164,7 +164,7 @@ public final class CloudAuthority implements NodeAuthority {
             var pruning =
                     new JournalPruningScheduler(
                             journal, parameters.retention(), InstantSource.system());
-            Supplier<LiveFabricStatus> live =
+            Supplier<InMemoryAuthorityStatus> live =
                     () -> liveStatus(api.lastSeen().get(), progress.get(), pruning);
             var trail = new JdbcAuditTrail(journal.reads());
             var audit = new AuditApi(trail, InstantSource.system(), live, api.diagnostics());
@@ -289,12 +289,12 @@ public final class CloudAuthority implements NodeAuthority {
                 .toList();
     }
 
-    private static LiveFabricStatus liveStatus(
+    private static InMemoryAuthorityStatus liveStatus(
             Map<String, Instant> lastSeen,
             IntentController.Progress progress,
             JournalPruningScheduler pruning) {
         var problems = Stream.concat(progress.problems().stream(), pruning.problems().stream());
-        return new LiveFabricStatus(lastSeen, problems.toList(), progress.manifestHash());
+        return new InMemoryAuthorityStatus(lastSeen, problems.toList(), progress.manifestHash());
     }
 
     @Override
@@ -334,7 +334,7 @@ public final class CloudAuthority implements NodeAuthority {
     }
 
     @Override
-    public Optional<IntentSourceState> intentSource() {
+    public Optional<StaleIntentReasons> intentSource() {
         return Optional.ofNullable(controller).map(IntentController::sourceState);
     }
 
@@ -348,14 +348,14 @@ public final class CloudAuthority implements NodeAuthority {
     }
 
     /** Sets the conditions of the cluster set that are written to Kubernetes. Does not block. */
-    public void updateClusterSet(ClusterSetStatus status) {
+    public void updateClusterSet(MemberClusterConditions status) {
         if (controller != null) {
             controller.updateClusterSet(status);
         }
     }
 
     /** Sets the derived Services that are added to an intent from a directory of manifests. */
-    public void updateDerivedServices(DerivedServiceAllocator.Request request) {
+    public void updateDerivedServices(DerivedServiceIpAllocator.DesiredServices request) {
         if (controller != null) {
             controller.updateDerivedServices(request);
         }

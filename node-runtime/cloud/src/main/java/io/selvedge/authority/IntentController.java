@@ -8,20 +8,20 @@ import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.EntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.node.NodeEntity;
-import io.selvedge.authority.clusterset.ClusterSetAssembler;
+import io.selvedge.authority.clusterset.ClusterSetIntentAssembler;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RegistrationStore;
-import io.selvedge.imports.DerivedServiceAllocator;
+import io.selvedge.imports.DerivedServiceIpAllocator;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ManifestErrorSummary;
 import io.selvedge.intent.directory.DirectoryWatcher;
 import io.selvedge.intent.kubernetes.ObjectListener;
-import io.selvedge.kube.status.ClusterSetStatus;
 import io.selvedge.kube.status.KubeStatusWriter;
+import io.selvedge.kube.status.MemberClusterConditions;
 import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Problem;
-import io.selvedge.node.status.IntentSourceState;
+import io.selvedge.node.status.StaleIntentReasons;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -49,9 +49,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Runs whenever an input changes, and every minute in order to resend lost commands and resolve
  * host names again. Each run takes the intent from the {@link IntentLoader}, runs a {@link
- * JournalLossCheck}, completes the intent with the {@link DerivedServiceIntentAdjuster} and the
- * {@link ClusterSetController}, sends it to the entities, and then runs the {@link
- * PolicyPublisher}. The work is done on a dedicated thread, which may block.
+ * JournalLossCheck}, completes the intent with the {@link ServiceIntentEnricher} and the {@link
+ * ClusterSetStoreSync}, sends it to the entities, and then runs the {@link PolicyPublisher}. The
+ * work is done on a dedicated thread, which may block.
  */
 final class IntentController implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(IntentController.class);
@@ -74,9 +74,9 @@ final class IntentController implements AutoCloseable {
     private final IntentReconciler reconciler;
     private final JournalLossCheck lossCheck;
     private final RegistrationStore registrations;
-    private final ClusterSetController clusterSet;
+    private final ClusterSetStoreSync clusterSet;
     private final IntentLoader loader;
-    private final DerivedServiceIntentAdjuster services;
+    private final ServiceIntentEnricher services;
     private final PolicyPublisher policies;
     private final Consumer<Progress> listener;
     private final @Nullable KubeStatusWriter status;
@@ -129,10 +129,10 @@ final class IntentController implements AutoCloseable {
         this.reconciler = new IntentReconciler(entities, cores.cluster(), new SecureRandom());
         this.lossCheck = new JournalLossCheck(reconciler, records.lookup(), cores.signer().key());
         this.clusterSet =
-                new ClusterSetController(directories.clusterSet(), reconciler, records, publish);
+                new ClusterSetStoreSync(directories.clusterSet(), reconciler, records, publish);
         this.policies = new PolicyPublisher(reconciler, lossCheck, this::uptimeMillis);
         this.services =
-                new DerivedServiceIntentAdjuster(
+                new ServiceIntentEnricher(
                         lossCheck, directories.cluster() == null, this::uptimeMillis);
         this.loader =
                 new IntentLoader(
@@ -199,7 +199,7 @@ final class IntentController implements AutoCloseable {
         return !initialized && uptimeNanos() < STARTUP_GRACE_PERIOD.toNanos();
     }
 
-    void updateClusterSet(ClusterSetStatus now) {
+    void updateClusterSet(MemberClusterConditions now) {
         if (status != null) {
             status.updateClusterSet(now);
         }
@@ -214,11 +214,11 @@ final class IntentController implements AutoCloseable {
     }
 
     /** Returns the state of the source of the desired state, for the node's metrics. */
-    IntentSourceState sourceState() {
+    StaleIntentReasons sourceState() {
         return loader.sourceState();
     }
 
-    void updateDerivedServices(DerivedServiceAllocator.Request request) {
+    void updateDerivedServices(DerivedServiceIpAllocator.DesiredServices request) {
         services.updateDerivedServices(request);
         wakeUps.release();
     }
@@ -314,7 +314,7 @@ final class IntentController implements AutoCloseable {
     private void awaitChange(Duration timeout, boolean mayPoll) throws InterruptedException {
         long deadline = uptimeMillis() + timeout.toMillis();
         long step =
-                (mayPoll && clusterSet.followsView() ? ClusterSetController.POLL_INTERVAL : timeout)
+                (mayPoll && clusterSet.followsView() ? ClusterSetStoreSync.POLL_INTERVAL : timeout)
                         .toMillis();
         boolean changed;
         do {
@@ -365,7 +365,7 @@ final class IntentController implements AutoCloseable {
                         registered.revoked(),
                         // The routes matter only until the fabric CIDR has been chosen.
                         lossCheck.fabricCidr() == null
-                                ? loader.reservedCidrs().withRoutes(UsedHostPrefixes.read())
+                                ? loader.reservedCidrs().withRoutes(HostCidrsInUse.read())
                                 : new TreeSet<>());
         unfulfilled = reconciler.reconcile(state);
         boolean policiesDelivered =
@@ -407,7 +407,7 @@ final class IntentController implements AutoCloseable {
                     Problem.error(
                             "failed to update the cluster set: %s".formatted(failure.getMessage()),
                             "check the authority's directory and its disk"));
-            return ClusterSetAssembler.withSharedCommunities(desired, clusterSet.view());
+            return ClusterSetIntentAssembler.withSharedCommunities(desired, clusterSet.view());
         }
     }
 

@@ -5,11 +5,11 @@ package io.selvedge.authority;
 import io.selvedge.authority.clusterset.RemoteClusterOverlapCheck;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.ImmutableFabricFieldCheck;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSource;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.ManifestErrorSummary;
 import io.selvedge.intent.ReservedCidrs;
@@ -23,7 +23,7 @@ import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Problem;
-import io.selvedge.node.status.IntentSourceState;
+import io.selvedge.node.status.StaleIntentReasons;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -40,16 +40,16 @@ import org.jspecify.annotations.Nullable;
 final class IntentLoader implements AutoCloseable {
     private final String cluster;
     private final JournalLossCheck lossCheck;
-    private final ClusterSetController clusterSet;
+    private final ClusterSetStoreSync clusterSet;
     private final Runnable onLoaded;
     private final EffectiveIntentBuilder effectiveIntent;
     private final IntentSource source;
     private final String sourceName;
     private final UnknownReadinessNodeIndex unknownNodeIndex = new UnknownReadinessNodeIndex();
-    private volatile @Nullable DeclaredObjects declared;
+    private volatile @Nullable IntentSourceReadResult declared;
 
     /** The last snapshot of the source, until it has been assembled into an intent. */
-    private final AtomicReference<DeclaredObjects.@Nullable Snapshot> unprocessed =
+    private final AtomicReference<IntentSourceReadResult.@Nullable Snapshot> unprocessed =
             new AtomicReference<>();
 
     private @Nullable LoadedSnapshot lastReading;
@@ -57,14 +57,14 @@ final class IntentLoader implements AutoCloseable {
     private LastGoodObjects accepted = LastGoodObjects.EMPTY;
 
     /** The snapshot from which the intent was assembled; null if it was loaded from disk. */
-    private DeclaredObjects.@Nullable Snapshot acceptedSnapshot;
+    private IntentSourceReadResult.@Nullable Snapshot acceptedSnapshot;
 
     private @Nullable String acceptedHash;
     private Set<String> unknownNodes = Set.of();
     private ReservedCidrs reservedCidrs = new ReservedCidrs(LastGoodObjects.EMPTY);
 
     /** A snapshot of the source and the result of assembling it. */
-    record LoadedSnapshot(DeclaredObjects.Snapshot declared, IntentResult result) {}
+    record LoadedSnapshot(IntentSourceReadResult.Snapshot declared, IntentResult result) {}
 
     /**
      * Reads the stored objects, but not yet the source.
@@ -76,7 +76,7 @@ final class IntentLoader implements AutoCloseable {
             AuthorityDirectories directories,
             String cluster,
             JournalLossCheck lossCheck,
-            ClusterSetController clusterSet,
+            ClusterSetStoreSync clusterSet,
             ObjectListener objects,
             Runnable onLoaded) {
         this.cluster = cluster;
@@ -109,7 +109,7 @@ final class IntentLoader implements AutoCloseable {
     /** Starts the source, which calls {@code onChange} on its own thread. */
     void start(Runnable onChange) {
         source.start(now -> {
-            if (now instanceof DeclaredObjects.Snapshot whole) {
+            if (now instanceof IntentSourceReadResult.Snapshot whole) {
                 unprocessed.set(whole);
             }
             declared = now;
@@ -135,7 +135,7 @@ final class IntentLoader implements AutoCloseable {
     private SortedSet<Problem> loadDeclared() throws IOException {
         return switch (declared) {
             case null -> new TreeSet<>();
-            case DeclaredObjects.Unreadable(var reason) -> {
+            case IntentSourceReadResult.Unreadable(var reason) -> {
                 // A deletion must apply even if the source failed immediately after reporting it.
                 var skipped = unprocessed.get();
                 if (skipped != null && read(skipped) instanceof IntentResult.Loaded loaded) {
@@ -143,7 +143,7 @@ final class IntentLoader implements AutoCloseable {
                 }
                 yield onUnreadable(reason);
             }
-            case DeclaredObjects.Snapshot whole ->
+            case IntentSourceReadResult.Snapshot whole ->
                     switch (read(whole)) {
                         case IntentResult.Loaded loaded -> {
                             accept(loaded);
@@ -155,7 +155,7 @@ final class IntentLoader implements AutoCloseable {
         };
     }
 
-    private IntentResult read(DeclaredObjects.Snapshot whole) throws IOException {
+    private IntentResult read(IntentSourceReadResult.Snapshot whole) throws IOException {
         var immutableFields = new ImmutableFabricFieldCheck(cluster, lossCheck.fabricCidr());
         var current = intent;
         var checked =
@@ -196,12 +196,12 @@ final class IntentLoader implements AutoCloseable {
     }
 
     /** Returns the state of the source, for the node's metrics. Any thread may call this method. */
-    IntentSourceState sourceState() {
+    StaleIntentReasons sourceState() {
         return switch (declared) {
-            case null -> new IntentSourceState(0, false);
-            case DeclaredObjects.Unreadable _ -> new IntentSourceState(0, true);
-            case DeclaredObjects.Snapshot whole ->
-                    new IntentSourceState(whole.unconfirmed().size(), false);
+            case null -> new StaleIntentReasons(0, false);
+            case IntentSourceReadResult.Unreadable _ -> new StaleIntentReasons(0, true);
+            case IntentSourceReadResult.Snapshot whole ->
+                    new StaleIntentReasons(whole.unconfirmed().size(), false);
         };
     }
 
@@ -211,14 +211,14 @@ final class IntentLoader implements AutoCloseable {
     }
 
     boolean isSourceUnreadable() {
-        return declared instanceof DeclaredObjects.Unreadable;
+        return declared instanceof IntentSourceReadResult.Unreadable;
     }
 
     /** Returns whether the source currently declares a Node. Any thread may call this method. */
     boolean declaresNode(String name) {
         var key = DeclaredObject.key("Node", name);
-        return declared instanceof DeclaredObjects.Snapshot whole
-                && whole.byTitle(IntentKind.NODE).containsKey(key);
+        return declared instanceof IntentSourceReadResult.Snapshot whole
+                && whole.byTitle(IntentObjectKind.NODE).containsKey(key);
     }
 
     /** Returns whether the source of the intent certainly has no Cluster with the given name. */

@@ -11,12 +11,12 @@ import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.files.AuthorityDirectories;
-import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ReservedCidrs;
-import io.selvedge.intent.directory.ManifestDirectory;
+import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.manifest.LastGoodObjectsFile;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.FabricSettings;
@@ -30,7 +30,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.record.SignedRecords;
+import io.selvedge.replication.record.SignedRecordFilters;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -68,7 +68,7 @@ public final class OfflineAuthorityRunner {
 
             /** Returns the node grants among the published records. */
             public List<NodeGrant> grants() {
-                return SignedRecords.payloads(published, NodeGrant.class);
+                return SignedRecordFilters.payloads(published, NodeGrant.class);
             }
         }
 
@@ -92,7 +92,7 @@ public final class OfflineAuthorityRunner {
             boolean hasPolicies)
             throws IOException {
         var registrations = new RegistrationStore(directories.registrations()).read();
-        return switch (new ManifestDirectory(directories.intent()).read()) {
+        return switch (new ManifestDirectoryReader(directories.intent()).read()) {
             case IntentResult.Rejected(var errors) -> new Result.Rejected(errors);
             case IntentResult.Unreadable(var reason) -> new Result.Unreadable(reason);
             case IntentResult.Loaded(var intent, _, var good) -> {
@@ -122,7 +122,7 @@ public final class OfflineAuthorityRunner {
             List<Problem> problems)
             throws IOException {
         var cluster = desired.intent().fabric().cluster();
-        var cores = new EntityFactory(cluster, RecordKeyFile.read(directories.key()));
+        var cores = new EntityFactory(cluster, RecordSigningKeyFile.read(directories.key()));
         var modeCheck =
                 new CloudNodeCountCheck(
                         cluster, JOURNAL_USER, new TreeSet<>(List.of(JOURNAL_USER)));
@@ -150,7 +150,7 @@ public final class OfflineAuthorityRunner {
      */
     public static List<SignedRecord> recordsFor(String node, Collection<SignedRecord> published) {
         var connectors = new TreeSet<Subject>();
-        for (var settings : SignedRecords.payloads(published, FabricSettings.class)) {
+        for (var settings : SignedRecordFilters.payloads(published, FabricSettings.class)) {
             connectors.addAll(settings.connectors().keySet());
         }
         var records =
@@ -159,14 +159,14 @@ public final class OfflineAuthorityRunner {
                                 .filter(record -> isNeededBy(record, node, connectors))
                                 .toList());
         var ownScopes =
-                SignedRecords.decoded(records).stream()
+                SignedRecordFilters.decoded(records).stream()
                         .filter(record ->
                                 record.payload() instanceof NodeGrant grant
                                         && grant.name().equals(node))
                         .map(record -> record.header().scope())
                         .toList();
         var policies =
-                SignedRecords.newest(
+                SignedRecordFilters.newest(
                         published.stream()
                                 .filter(record -> isPolicyRecordFor(record, ownScopes))
                                 .toList());

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Periodically runs a {@link CertificateRenewer} to renew node certificates, and reports its
  * failures as faults. Runs until interrupted.
  */
-record CertificateRenewalLoop(CertificateRenewer renewer, NodeAuthority.NodeServices host)
+record CertificateRenewalLoop(CertificateRenewer renewer, NodeAuthority.AuthorityDependencies host)
         implements Runnable {
     private static final String FAULT_KEY = "renewal";
     private static final Duration INTERVAL = Duration.ofSeconds(2);

@@ -6,14 +6,14 @@ import com.typesafe.config.Config;
 import io.selvedge.authority.CloudAuthority;
 import io.selvedge.authority.ClusterSetRecordLookup;
 import io.selvedge.authority.files.AuthoritySettings;
-import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.bootstrap.CloudNodeDiscoverySources;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.CertificateLifetime;
 import io.selvedge.enrollment.CertificateRenewer;
-import io.selvedge.enrollment.ClusterSetInvitations;
-import io.selvedge.enrollment.TokenSettings;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.enrollment.ClusterSetTokenManager;
+import io.selvedge.enrollment.ServiceAccountJoinSettings;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.kube.imports.KubeImportWriter;
 import io.selvedge.kube.imports.ServiceExportStatusWriter;
 import io.selvedge.kube.operator.ClusterSetTokenClient;
@@ -34,17 +34,17 @@ import java.nio.file.Path;
  */
 public final class CloudAuthorityProvider implements NodeAuthority.Provider {
     @Override
-    public NodeAuthority open(NodeSettings node, NodeAuthority.NodeServices host)
+    public NodeAuthority open(NodeSettings node, NodeAuthority.AuthorityDependencies host)
             throws IOException {
         var settings = AuthoritySettings.of(node);
-        var tokens = TokenSettings.of(node, settings.directories());
+        var tokens = ServiceAccountJoinSettings.of(node, settings.directories());
         var lifetime =
                 new CertificateLifetime(node.all().getDuration("authority.certificate-lifetime"));
         requireTrustedKey(settings.key(), host.view().get());
         var cluster = settings.directories() == null ? null : settings.directories().cluster();
         var objects = new OperatorObjectCache();
         var exports =
-                cluster != null && cluster.kinds().contains(IntentKind.SERVICE_EXPORT)
+                cluster != null && cluster.kinds().contains(IntentObjectKind.SERVICE_EXPORT)
                         ? new ServiceExportStatusWriter(cluster.access())
                         : null;
         var authority =
@@ -69,7 +69,7 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
             var writer = cluster == null ? null : new KubeImportWriter(cluster.access());
             authority.runInBackground(
                     "global-services",
-                    new GlobalServiceLoop(authority, host, node.dns(), writer, exports));
+                    new GlobalServiceSyncLoop(authority, host, node.dns(), writer, exports));
             var enrollment =
                     TokenJoinServer.enrollment(
                             new AuthorityDirectory(directories.state()),
@@ -90,14 +90,14 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
             if (kubernetes != null) {
                 authority.runInBackground(
                         "cluster-objects",
-                        new MemberClusterObjectLoop(
+                        new ClusterTokenAndStatusLoop(
                                         enrollment,
                                         authority,
                                         host,
                                         kubernetes,
                                         TokenJoinServer.port(node),
                                         new ClusterSetTokenReconciler(
-                                                new ClusterSetInvitations(enrollment.authority())))
+                                                new ClusterSetTokenManager(enrollment.authority())))
                                 .loop());
             }
         }
@@ -114,7 +114,7 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
     }
 
     private static CloudAuthority.Parameters parts(
-            NodeSettings node, AuthoritySettings settings, NodeAuthority.NodeServices host)
+            NodeSettings node, AuthoritySettings settings, NodeAuthority.AuthorityDependencies host)
             throws IOException {
         var own = host.identity().grant();
         var cloud = new CloudNodeLookup(host.view());
@@ -163,7 +163,7 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
      */
     private static void requireTrustedKey(Path file, View view) throws IOException {
         if (Files.exists(file)) {
-            var key = RecordKeyFile.read(file).key();
+            var key = RecordSigningKeyFile.read(file).key();
             if (!view.isAuthority(key) || view.isRevoked(key)) {
                 throw new IOException(
                         ("%s contains the key %.8s, which the nodes do not trust as"

@@ -4,8 +4,8 @@ package io.selvedge.cloud;
 
 import io.selvedge.authority.CloudAuthority;
 import io.selvedge.enrollment.InvitationIssuer;
-import io.selvedge.enrollment.ReinstallRecovery;
-import io.selvedge.enrollment.TokenSettings;
+import io.selvedge.enrollment.ReinstalledNodeReadmission;
+import io.selvedge.enrollment.ServiceAccountJoinSettings;
 import io.selvedge.kube.model.JoinConfig;
 import io.selvedge.kube.operator.Operator;
 import io.selvedge.model.Cidr;
@@ -33,8 +33,10 @@ import org.jspecify.annotations.Nullable;
  * @param tokens the settings for joining with a token; null if automatic joining is disabled
  */
 record CloudNodeOperatorAdapter(
-        CloudAuthority authority, NodeAuthority.NodeServices host, @Nullable TokenSettings tokens)
-        implements Operator.CloudNode {
+        CloudAuthority authority,
+        NodeAuthority.AuthorityDependencies host,
+        @Nullable ServiceAccountJoinSettings tokens)
+        implements Operator.OperatorHostNode {
 
     private static final String FAULT_KEY = "operator";
 
@@ -73,7 +75,7 @@ record CloudNodeOperatorAdapter(
     @Override
     public JoinConfig joinConfig(List<String> edges) throws IOException {
         var own = host.identity();
-        var audience = TokenSettings.audience(own.subject().cluster());
+        var audience = ServiceAccountJoinSettings.audience(own.subject().cluster());
         var hosts = InvitationIssuer.hosts(own.grant().name(), Objects.requireNonNull(intent()));
         if (tokens == null || hosts.isEmpty()) {
             return new JoinConfig(own.root().hex(), "", audience, Map.of(), "", List.of(), null);
@@ -98,7 +100,7 @@ record CloudNodeOperatorAdapter(
     }
 
     private static JoinConfig.@Nullable PrivateEndpoint privateEndpoint(
-            InvitationIssuer issuer, TokenSettings tokens) throws IOException {
+            InvitationIssuer issuer, ServiceAccountJoinSettings tokens) throws IOException {
         var address = tokens.privateAddress();
         if (address == null) {
             return null;
@@ -115,7 +117,7 @@ record CloudNodeOperatorAdapter(
     public void recoverFromReinstall(String fabricUid, Set<String> running, Set<String> withoutKeys)
             throws IOException {
         if (tokens != null) {
-            new ReinstallRecovery(tokens.authority())
+            new ReinstalledNodeReadmission(tokens.authority())
                     .update(fabricUid, host.lastSeen().get(), running, withoutKeys, Instant.now());
         }
     }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cloud;
 
-import io.selvedge.enrollment.ClusterSetJoin;
+import io.selvedge.enrollment.ClusterSetJoiner;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
@@ -33,7 +33,7 @@ final class ClusterSetJoinLoop implements Runnable {
     private static final Backoff BACKOFF =
             Backoff.between(Duration.ofSeconds(2), Duration.ofMinutes(1));
 
-    private final ClusterSetJoin join;
+    private final ClusterSetJoiner join;
     private final Source source;
     private Backoff backoff = BACKOFF;
     private Instant nextAttempt = Instant.MIN;
@@ -45,7 +45,7 @@ final class ClusterSetJoinLoop implements Runnable {
         String read() throws IOException;
     }
 
-    ClusterSetJoinLoop(ClusterSetJoin join, Source source) {
+    ClusterSetJoinLoop(ClusterSetJoiner join, Source source) {
         this.join = join;
         this.source = source;
     }
@@ -54,7 +54,7 @@ final class ClusterSetJoinLoop implements Runnable {
     static ClusterSetJoinLoop of(
             NodeEnrollment enrollment, String file, @Nullable ClusterSetTokenClient kubernetes) {
         return new ClusterSetJoinLoop(
-                new ClusterSetJoin(enrollment, InstantSource.system()),
+                new ClusterSetJoiner(enrollment, InstantSource.system()),
                 file.isEmpty() && kubernetes != null
                         ? kubernetes::memberToken
                         : () -> read(Path.of(file)));

@@ -4,7 +4,7 @@ package io.selvedge.cloud;
 
 import io.selvedge.enrollment.ClusterSetInventoryEntry;
 import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
-import io.selvedge.enrollment.ClusterSetInvitations;
+import io.selvedge.enrollment.ClusterSetTokenManager;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.join.JoinServerInfo;
 import java.io.IOException;
@@ -19,12 +19,12 @@ import java.util.TreeMap;
  * empties the field gets a new token.
  */
 final class ClusterSetTokenReconciler {
-    private final ClusterSetInvitations invitations;
+    private final ClusterSetTokenManager invitations;
 
     /** The value of the field in the previous round, by cluster name. */
     private Map<String, String> previous = Map.of();
 
-    ClusterSetTokenReconciler(ClusterSetInvitations invitations) {
+    ClusterSetTokenReconciler(ClusterSetTokenManager invitations) {
         this.invitations = invitations;
     }
 

@@ -3,7 +3,7 @@
 package io.selvedge.cloud;
 
 import io.selvedge.authority.files.AuthorityDirectories;
-import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.enrollment.GrantAwaiter;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.node.RecordLookup;
@@ -40,7 +40,8 @@ final class InProcessGrantAwaiter implements GrantAwaiter {
             AuthorityDirectories directories, Predicate<List<SignedRecord>> decided)
             throws IOException {
         var authority =
-                RecordKeyFile.read(directories.state().resolve(AuthorityDirectories.KEY_FILE))
+                RecordSigningKeyFile.read(
+                                directories.state().resolve(AuthorityDirectories.KEY_FILE))
                         .key();
         long start = System.nanoTime();
         try {

@@ -3,12 +3,12 @@
 package io.selvedge.cloud;
 
 import io.selvedge.enrollment.AuthorityDirectory;
-import io.selvedge.enrollment.ClusterSetInvitations;
+import io.selvedge.enrollment.ClusterSetTokenManager;
 import io.selvedge.enrollment.JoinListener;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.PendingInvitationCache;
-import io.selvedge.enrollment.TokenAdmission;
-import io.selvedge.enrollment.TokenSettings;
+import io.selvedge.enrollment.ServiceAccountJoinSettings;
+import io.selvedge.enrollment.ServiceAccountJoinValidator;
 import io.selvedge.kube.token.TokenReviews;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
@@ -33,10 +33,10 @@ import org.jspecify.annotations.Nullable;
  * @param settings null if hosts cannot join with Kubernetes tokens
  */
 record TokenJoinServer(
-        @Nullable TokenSettings settings,
+        @Nullable ServiceAccountJoinSettings settings,
         NodeEnrollment enrollment,
         NodeSettings node,
-        NodeAuthority.NodeServices host,
+        NodeAuthority.AuthorityDependencies host,
         Supplier<@Nullable Intent> intent)
         implements Runnable {
     private static final String FAULT_KEY = "tokens";
@@ -53,8 +53,8 @@ record TokenJoinServer(
                 serve(
                         invitations,
                         reviews == null
-                                ? TokenAdmission.NONE
-                                : new TokenAdmission(reviews, reviews, intent));
+                                ? ServiceAccountJoinValidator.NONE
+                                : new ServiceAccountJoinValidator(reviews, reviews, intent));
                 Thread.sleep(POLL_INTERVAL);
             }
         } catch (InterruptedException interrupted) {
@@ -63,7 +63,7 @@ record TokenJoinServer(
     }
 
     /** Serves join requests for as long as the port is needed. */
-    private void serve(PendingInvitationCache invitations, TokenAdmission admission)
+    private void serve(PendingInvitationCache invitations, ServiceAccountJoinValidator admission)
             throws InterruptedException {
         try (var listener = isNeeded(invitations) ? listen(admission) : null) {
             host.problems().clear(FAULT_KEY);
@@ -82,10 +82,11 @@ record TokenJoinServer(
     private boolean isNeeded(PendingInvitationCache invitations) throws IOException {
         return settings != null
                 || invitations.isAnyPending(Instant.now())
-                || new ClusterSetInvitations(enrollment.authority()).isAnyPending(Instant.now());
+                || new ClusterSetTokenManager(enrollment.authority()).isAnyPending(Instant.now());
     }
 
-    private @Nullable JoinListener listen(TokenAdmission admission) throws IOException {
+    private @Nullable JoinListener listen(ServiceAccountJoinValidator admission)
+            throws IOException {
         return JoinListener.open(
                 new InetSocketAddress(port(node)),
                 TlsContexts.of(TlsStores.in(node.enrollment())),
@@ -98,12 +99,15 @@ record TokenJoinServer(
         return NodeSettings.port(node.all(), "authority.tokens.port");
     }
 
-    static NodeEnrollment enrollment(TokenSettings settings, NodeAuthority.NodeServices host) {
+    static NodeEnrollment enrollment(
+            ServiceAccountJoinSettings settings, NodeAuthority.AuthorityDependencies host) {
         return enrollment(settings.authority(), settings.authority().path(), host);
     }
 
     static NodeEnrollment enrollment(
-            AuthorityDirectory authority, Path manifests, NodeAuthority.NodeServices host) {
+            AuthorityDirectory authority,
+            Path manifests,
+            NodeAuthority.AuthorityDependencies host) {
         return new NodeEnrollment(
                 authority,
                 manifests,

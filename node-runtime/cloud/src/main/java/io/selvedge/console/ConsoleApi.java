@@ -5,13 +5,13 @@ package io.selvedge.console;
 import io.selvedge.actors.audit.AuditExpiredException;
 import io.selvedge.actors.audit.AuditUnavailableException;
 import io.selvedge.api.HistoryReply;
-import io.selvedge.console.ConsoleReplies.AdjacentChanges;
 import io.selvedge.console.ConsoleReplies.ChangeTimeline;
 import io.selvedge.console.ConsoleReplies.FabricOverview;
 import io.selvedge.console.ConsoleReplies.HistoryPage;
 import io.selvedge.console.ConsoleReplies.NodeDetails;
 import io.selvedge.console.ConsoleReplies.NodesAndTunnels;
 import io.selvedge.console.ConsoleReplies.PagePosition;
+import io.selvedge.console.ConsoleReplies.PreviousAndNextChange;
 import io.selvedge.console.ConsoleReplies.TunnelDetails;
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
 import io.selvedge.console.ConsoleSnapshot.NodeState;
@@ -347,7 +347,7 @@ final class ConsoleApi implements AutoCloseable {
         var state = state(request, "from", "to");
         return dated(
                 state,
-                PastPathExplainer.explain(
+                PastReachabilityExplainer.explain(
                         state.snapshot(), request.required("from"), request.required("to")));
     }
 
@@ -409,7 +409,7 @@ final class ConsoleApi implements AutoCloseable {
         return scans.get(
                 request,
                 () ->
-                        new AdjacentChanges(
+                        new PreviousAndNextChange(
                                 sources.audit().changeBefore(at), sources.audit().changeAfter(at)));
     }
 

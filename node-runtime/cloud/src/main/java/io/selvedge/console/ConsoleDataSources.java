@@ -4,7 +4,7 @@ package io.selvedge.console;
 
 import io.selvedge.actors.audit.AuditStatusReader;
 import io.selvedge.actors.audit.FabricStatus;
-import io.selvedge.api.LiveFabricStatus;
+import io.selvedge.api.InMemoryAuthorityStatus;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import java.time.InstantSource;
@@ -26,7 +26,7 @@ public record ConsoleDataSources(
         String cluster,
         String node,
         AuditStatusReader audit,
-        Supplier<LiveFabricStatus> live,
+        Supplier<InMemoryAuthorityStatus> live,
         Function<String, ApiResponse> api,
         Function<DiagnosticsRequest, ApiResponse> diagnostics,
         Supplier<List<FabricStatus.Node>> grantedNodes,

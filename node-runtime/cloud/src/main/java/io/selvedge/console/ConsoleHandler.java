@@ -131,7 +131,8 @@ final class ConsoleHandler implements HttpHandler {
             exchange.sendResponseHeaders(NO_CONTENT, -1);
         } else if (path.startsWith("/api/")) {
             answer(exchange, path, query);
-        } else if (ConsoleFiles.find(path) instanceof ConsoleFiles.Content(var type, var text)) {
+        } else if (ConsoleStaticAssets.find(path)
+                instanceof ConsoleStaticAssets.Content(var type, var text)) {
             send(exchange, OK, type, text.getBytes(UTF_8));
         } else {
             throw new QueryException(404, "the console has no such file");

@@ -3,9 +3,9 @@
 package io.selvedge.console;
 
 import io.selvedge.console.ConsoleProblem.Severity;
+import io.selvedge.console.ConsoleSnapshot.NetworkPartitionRow;
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
 import io.selvedge.console.ConsoleSnapshot.NodeState;
-import io.selvedge.console.ConsoleSnapshot.PartitionRow;
 import io.selvedge.console.ConsoleSnapshot.TunnelRow;
 import io.selvedge.console.ConsoleSnapshot.TunnelState;
 import io.selvedge.model.EnumNames;
@@ -51,19 +51,19 @@ final class ConsoleProblemFinder {
     }
 
     /** The cause of a problem and its remedy. */
-    private record Advice(String detail, String remedy, @Nullable String command) {
+    private record CauseAndRemedy(String detail, String remedy, @Nullable String command) {
         /**
          * Returns the advice for a cause that is known only as text, such as from the audit log.
          */
-        static Advice of(@Nullable String cause, String remedy, @Nullable String command) {
-            return new Advice(
+        static CauseAndRemedy of(@Nullable String cause, String remedy, @Nullable String command) {
+            return new CauseAndRemedy(
                     Objects.requireNonNullElse(cause, "no cause was reported"), remedy, command);
         }
 
         /** Returns the advice for a problem, with the given remedy if the problem has no fix. */
-        static Advice of(Problem problem, String remedy, @Nullable String command) {
+        static CauseAndRemedy of(Problem problem, String remedy, @Nullable String command) {
             var fix = problem.fix();
-            return new Advice(
+            return new CauseAndRemedy(
                     problem.message(),
                     fix.isEmpty()
                             ? remedy
@@ -100,7 +100,7 @@ final class ConsoleProblemFinder {
                                 Severity.ERROR,
                                 new Subject("config", node.name(), null, null),
                                 "%s was not admitted".formatted(node.name()),
-                                Advice.of(
+                                CauseAndRemedy.of(
                                         node.problem(),
                                         "Correct the node's manifest.",
                                         "selvedge get"),
@@ -118,7 +118,7 @@ final class ConsoleProblemFinder {
                 Severity.CRITICAL,
                 Subject.of("audit"),
                 "The audit log cannot be read, so the states of nodes and tunnels may be outdated",
-                Advice.of(
+                CauseAndRemedy.of(
                         message,
                         "Check the authority's database. The network does not depend on it.",
                         "selvedge doctor"),
@@ -133,7 +133,7 @@ final class ConsoleProblemFinder {
                     Severity.ERROR,
                     Subject.of("config"),
                     "Part of the desired state was not accepted",
-                    Advice.of(rejection, "Correct the object.", "selvedge get"),
+                    CauseAndRemedy.of(rejection, "Correct the object.", "selvedge get"),
                     null,
                     now);
         }
@@ -148,7 +148,7 @@ final class ConsoleProblemFinder {
                         Severity.CRITICAL,
                         Subject.of("cluster"),
                         "Cluster %s is unreachable".formatted(cluster.name()),
-                        Advice.of(
+                        CauseAndRemedy.of(
                                 cluster.problem(),
                                 "Check the connectors of both clusters.",
                                 "selvedge cluster list"),
@@ -194,7 +194,7 @@ final class ConsoleProblemFinder {
 
     private void addFinding(Subject topic, String title, Problem problem, Instant checked) {
         var advice =
-                Advice.of(
+                CauseAndRemedy.of(
                         problem,
                         "Run the health checks for the current details.",
                         "selvedge doctor");
@@ -207,14 +207,14 @@ final class ConsoleProblemFinder {
                 checked);
     }
 
-    private void addPartition(PartitionRow partition) {
+    private void addPartition(NetworkPartitionRow partition) {
         var sites = partition.sites();
         add(
                 Severity.CRITICAL,
                 new Subject("partition", null, null, sites.size() == 1 ? sites.getFirst() : null),
                 "%d nodes at %s are cut off from the cloud"
                         .formatted(partition.nodeCount(), list(sites, sites.size())),
-                new Advice(
+                new CauseAndRemedy(
                         (partition.confirmed()
                                         ? "%s reach each other, but no connector"
                                         : "%s reached each other when they last reported. If they"
@@ -236,7 +236,7 @@ final class ConsoleProblemFinder {
                 single
                         ? first.name() + " is unresponsive"
                         : "%d nodes at %s are unresponsive".formatted(nodes.size(), first.site()),
-                new Advice(
+                new CauseAndRemedy(
                         ("the cloud has lost contact with %s. A node that is running continues"
                                         + " with its last configuration")
                                 .formatted(names),
@@ -258,7 +258,7 @@ final class ConsoleProblemFinder {
                             : Severity.ERROR,
                     Subject.of(node),
                     "%s is %s".formatted(node.name(), EnumNames.lower(node.state())),
-                    Advice.of(node.cause(), remedy, command),
+                    CauseAndRemedy.of(node.cause(), remedy, command),
                     node.since(),
                     observed);
         } else if (node.state() == NodeState.UNKNOWN && node.uplink() == TunnelState.PENDING) {
@@ -266,7 +266,7 @@ final class ConsoleProblemFinder {
                     Severity.WARNING,
                     Subject.of(node),
                     node.name() + " has not connected yet",
-                    new Advice(
+                    new CauseAndRemedy(
                             "the node has no established tunnel to a connector",
                             "Check that the node agent is running and can reach a connector.",
                             command),
@@ -285,7 +285,7 @@ final class ConsoleProblemFinder {
                     new Subject("tunnel", tunnel.a(), tunnel.b(), null),
                     "The tunnel between %s and %s is %s"
                             .formatted(tunnel.a(), tunnel.b(), EnumNames.lower(tunnel.state())),
-                    Advice.of(
+                    CauseAndRemedy.of(
                             tunnel.cause(),
                             "Find the step at which the path fails.",
                             "selvedge why-not %s %s".formatted(tunnel.a(), tunnel.b())),
@@ -306,7 +306,7 @@ final class ConsoleProblemFinder {
             Severity severity,
             Subject topic,
             String title,
-            Advice advice,
+            CauseAndRemedy advice,
             @Nullable Instant since,
             Instant confirmed) {
         var id = Integer.toHexString(Objects.hash(topic, title, advice.detail()));

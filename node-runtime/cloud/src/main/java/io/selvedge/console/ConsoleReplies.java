@@ -4,10 +4,10 @@ package io.selvedge.console;
 
 import io.selvedge.actors.audit.AuditStatusReader.ChangesPerPeriod;
 import io.selvedge.api.HistoryReply;
+import io.selvedge.console.ConsoleSnapshot.InterSiteTunnelTotals;
+import io.selvedge.console.ConsoleSnapshot.NetworkPartitionRow;
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
 import io.selvedge.console.ConsoleSnapshot.NodeState;
-import io.selvedge.console.ConsoleSnapshot.PartitionRow;
-import io.selvedge.console.ConsoleSnapshot.SiteLink;
 import io.selvedge.console.ConsoleSnapshot.SiteRow;
 import io.selvedge.console.ConsoleSnapshot.TunnelRow;
 import io.selvedge.console.ConsoleSnapshot.TunnelState;
@@ -35,9 +35,9 @@ final class ConsoleReplies {
             @Nullable Instant checkedAt,
             List<ConsoleProblem> problems,
             int problemCount,
-            List<PartitionRow> partitions,
+            List<NetworkPartitionRow> partitions,
             List<SiteRow> sites,
-            List<SiteLink> links,
+            List<InterSiteTunnelTotals> links,
             int linkCount,
             List<RemoteClusterReport> clusters,
             @Nullable NodesAndTunnels map) {}
@@ -67,7 +67,7 @@ final class ConsoleReplies {
             long bucketMillis,
             List<ChangesPerPeriod> buckets) {}
 
-    record AdjacentChanges(@Nullable Instant previous, @Nullable Instant next) {}
+    record PreviousAndNextChange(@Nullable Instant previous, @Nullable Instant next) {}
 
     record StateVersionEvent(Instant now, Instant asOf, long version) {}
 }

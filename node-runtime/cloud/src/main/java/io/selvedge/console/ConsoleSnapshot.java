@@ -125,7 +125,7 @@ final class ConsoleSnapshot {
      * @param confirmed whether the nodes have reported on this period; if not, their tunnels are
      *     known only from the reports that they sent before the cloud lost contact
      */
-    record PartitionRow(
+    record NetworkPartitionRow(
             String id,
             List<String> nodes,
             int nodeCount,
@@ -150,7 +150,7 @@ final class ConsoleSnapshot {
             int partitioned) {}
 
     /** The sum of the tunnels between two sites. */
-    record SiteLink(String a, String b, Map<TunnelState, Integer> tunnels) {
+    record InterSiteTunnelTotals(String a, String b, Map<TunnelState, Integer> tunnels) {
         TunnelState worst() {
             return Stream.of(TunnelState.values())
                     .filter(state -> tunnels.getOrDefault(state, 0) > 0)
@@ -219,7 +219,8 @@ final class ConsoleSnapshot {
         void decideState(ProbeResults contact) {
             var health = node.health();
             boolean unreachable =
-                    health != null && FabricStatus.Health.UNREACHABLE.equals(health.cause());
+                    health != null
+                            && FabricStatus.NodeHealthPeriod.UNREACHABLE.equals(health.cause());
             boolean cutOff =
                     !connector
                             && hasLostUplink
@@ -279,9 +280,9 @@ final class ConsoleSnapshot {
     private final Map<String, NodeRowBuilder> drafts = new LinkedHashMap<>();
     private final Map<String, NodeRow> nodes = new LinkedHashMap<>();
     private final List<TunnelRow> tunnels = new ArrayList<>();
-    private final List<PartitionRow> partitions = new ArrayList<>();
+    private final List<NetworkPartitionRow> partitions = new ArrayList<>();
     private final List<SiteRow> sites = new ArrayList<>();
-    private final List<SiteLink> links = new ArrayList<>();
+    private final List<InterSiteTunnelTotals> links = new ArrayList<>();
 
     ConsoleSnapshot(FabricStatus status, ProbeResults contact) {
         this.status = status;
@@ -309,10 +310,12 @@ final class ConsoleSnapshot {
         sums.values().forEach(site -> sites.add(site.row()));
         sites.sort(
                 Comparator.comparing((SiteRow site) -> !site.cloud()).thenComparing(SiteRow::name));
-        var byState = new EnumMap<TunnelState, List<SiteLink>>(TunnelState.class);
+        var byState = new EnumMap<TunnelState, List<InterSiteTunnelTotals>>(TunnelState.class);
         sums.values().stream()
                 .flatMap(SiteTotalsCollector::links)
-                .sorted(Comparator.comparing(SiteLink::a).thenComparing(SiteLink::b))
+                .sorted(
+                        Comparator.comparing(InterSiteTunnelTotals::a)
+                                .thenComparing(InterSiteTunnelTotals::b))
                 .forEach(link ->
                         byState.computeIfAbsent(link.worst(), _ -> new ArrayList<>()).add(link));
         byState.values().forEach(links::addAll);
@@ -350,7 +353,7 @@ final class ConsoleSnapshot {
                 .findAny();
     }
 
-    List<PartitionRow> partitions() {
+    List<NetworkPartitionRow> partitions() {
         return partitions;
     }
 
@@ -360,7 +363,7 @@ final class ConsoleSnapshot {
     }
 
     /** Returns the links between sites, worst first. */
-    List<SiteLink> links() {
+    List<InterSiteTunnelTotals> links() {
         return links;
     }
 
@@ -434,7 +437,7 @@ final class ConsoleSnapshot {
             }
         }
         partitions.add(
-                new PartitionRow(
+                new NetworkPartitionRow(
                         id,
                         members.stream()
                                 .map(each -> each.node.name())

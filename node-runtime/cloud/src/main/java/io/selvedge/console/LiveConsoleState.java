@@ -79,7 +79,7 @@ final class LiveConsoleState implements AutoCloseable {
     private record HealthCheckRun(FabricHealth findings, Instant time) {}
 
     /** The inputs whose change makes viewers reload. */
-    private record Inputs(
+    private record ReloadTriggers(
             long revision,
             @Nullable String auditFailure,
             Set<String> unresponsive,
@@ -87,7 +87,7 @@ final class LiveConsoleState implements AutoCloseable {
             List<Map<String, @Nullable Object>> clusters,
             @Nullable Instant checked) {}
 
-    private record CachedState(Inputs inputs, ConsoleState state, Instant time) {}
+    private record CachedState(ReloadTriggers inputs, ConsoleState state, Instant time) {}
 
     /**
      * Creates the state without reading anything.
@@ -191,7 +191,7 @@ final class LiveConsoleState implements AutoCloseable {
         var clusters = RemoteClustersReply.query(sources.diagnostics());
         var checked = checks;
         var inputs =
-                new Inputs(
+                new ReloadTriggers(
                         revision,
                         auditFailure == null
                                         && (read == null || isOlder(read.time(), AUDIT_TIMEOUT))

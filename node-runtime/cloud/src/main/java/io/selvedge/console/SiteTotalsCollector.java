@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.console;
 
+import io.selvedge.console.ConsoleSnapshot.InterSiteTunnelTotals;
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
 import io.selvedge.console.ConsoleSnapshot.NodeState;
-import io.selvedge.console.ConsoleSnapshot.SiteLink;
 import io.selvedge.console.ConsoleSnapshot.SiteRow;
 import io.selvedge.console.ConsoleSnapshot.TunnelState;
 import java.util.HashMap;
@@ -61,8 +61,8 @@ final class SiteTotalsCollector {
         return new SiteRow(name, region, cloud, nodeCount, nodes, inside, uplinks, partitioned);
     }
 
-    Stream<SiteLink> links() {
+    Stream<InterSiteTunnelTotals> links() {
         return outgoing.entrySet().stream()
-                .map(each -> new SiteLink(name, each.getKey(), each.getValue()));
+                .map(each -> new InterSiteTunnelTotals(name, each.getKey(), each.getValue()));
     }
 }

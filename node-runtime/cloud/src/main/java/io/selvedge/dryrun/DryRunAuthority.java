@@ -7,13 +7,13 @@ import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.authority.RebuiltJournal;
 import io.selvedge.actors.behavior.InMemoryEntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
-import io.selvedge.authority.clusterset.ClusterSetAssembler;
+import io.selvedge.authority.clusterset.ClusterSetIntentAssembler;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.record.SignedRecords;
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
@@ -73,7 +73,7 @@ final class DryRunAuthority {
 
     /** Returns the state of the fabric before any intent is applied. */
     Result before() {
-        var view = View.of(SignedRecords.decoded(snapshot.records()), snapshot.root());
+        var view = View.of(SignedRecordFilters.decoded(snapshot.records()), snapshot.root());
         return new Result(view, new TreeSet<>());
     }
 
@@ -82,7 +82,7 @@ final class DryRunAuthority {
             var problems =
                     reconciler.reconcile(
                             new IntentReconciler.DesiredState(
-                                    ClusterSetAssembler.withSharedCommunities(
+                                    ClusterSetIntentAssembler.withSharedCommunities(
                                             intent, before().view()),
                                     keys,
                                     new TreeSet<>()));

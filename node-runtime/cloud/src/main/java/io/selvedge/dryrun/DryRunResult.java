@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 public record DryRunResult(
         List<NodeChange> nodes,
         List<TunnelChange> tunnels,
-        List<FilterPairChange> pairs,
-        SortedMap<String, List<ResourceChange>> resourceChanges,
+        List<AllowedCidrPairChange> pairs,
+        SortedMap<String, List<HostResourceChange>> resourceChanges,
         SortedSet<String> unenrolled,
         SortedSet<String> problems,
         PolicyDiff policies) {
@@ -38,14 +38,14 @@ public record DryRunResult(
     }
 
     /** The kind of change: an addition, a removal or a modification. */
-    public enum Action {
+    public enum ChangeKind {
         ADD("+"),
         REMOVE("-"),
         CHANGE("~");
 
         private final String sign;
 
-        Action(String sign) {
+        ChangeKind(String sign) {
             this.sign = sign;
         }
 
@@ -60,7 +60,7 @@ public record DryRunResult(
     }
 
     /** The addition, removal or modification of a node, with a human-readable description. */
-    public record NodeChange(Action action, String name, String description) {}
+    public record NodeChange(ChangeKind action, String name, String description) {}
 
     /**
      * The predicted addition, removal or modification of the tunnel between two nodes. A
@@ -69,7 +69,7 @@ public record DryRunResult(
      * @param low the node name that sorts first
      * @param high the node name that sorts last
      */
-    public record TunnelChange(Action action, String low, String high, String reason) {}
+    public record TunnelChange(ChangeKind action, String low, String high, String reason) {}
 
     /**
      * The predicted addition or removal of a filter pair: the firewall rule that allows traffic
@@ -80,8 +80,8 @@ public record DryRunResult(
      * @param lowPods the pod CIDR of node {@code low}
      * @param highPods the pod CIDR of node {@code high}
      */
-    public record FilterPairChange(
-            Action action,
+    public record AllowedCidrPairChange(
+            ChangeKind action,
             String low,
             String high,
             String lowPods,
@@ -95,9 +95,9 @@ public record DryRunResult(
      *     tunnel is healthy
      * @param records the records that the resource is derived from
      */
-    public record ResourceChange(
-            Action action, String part, String resource, String reason, List<String> records) {
-        public ResourceChange {
+    public record HostResourceChange(
+            ChangeKind action, String part, String resource, String reason, List<String> records) {
+        public HostResourceChange {
             records = List.copyOf(records);
         }
     }
@@ -110,7 +110,7 @@ public record DryRunResult(
         var affectedNodes = new TreeSet<>(resourceChanges.keySet());
         affectedNodes.removeAll(unenrolled);
         nodes.stream()
-                .filter(node -> node.action() == Action.REMOVE)
+                .filter(node -> node.action() == ChangeKind.REMOVE)
                 .forEach(node -> affectedNodes.remove(node.name()));
         return affectedNodes;
     }
@@ -121,7 +121,11 @@ public record DryRunResult(
         var verbs = List.of("added", "removed", "changed");
         add(summary, "node", verbs, nodes.stream().map(NodeChange::action).toList());
         add(summary, "tunnel", verbs, tunnels.stream().map(TunnelChange::action).toList());
-        add(summary, "firewall rule", verbs, pairs.stream().map(FilterPairChange::action).toList());
+        add(
+                summary,
+                "firewall rule",
+                verbs,
+                pairs.stream().map(AllowedCidrPairChange::action).toList());
         add(
                 summary,
                 "traffic flow",
@@ -134,11 +138,11 @@ public record DryRunResult(
                 : String.join(", ", summary);
     }
 
-    /** Counts the changes of each action. The verbs are in the order of {@link Action}. */
+    /** Counts the changes of each action. The verbs are in the order of {@link ChangeKind}. */
     private static void add(
-            List<String> summary, String noun, List<String> verbs, List<Action> changes) {
+            List<String> summary, String noun, List<String> verbs, List<ChangeKind> changes) {
         var verb = verbs.iterator();
-        for (var action : Action.values()) {
+        for (var action : ChangeKind.values()) {
             int count = Collections.frequency(changes, action);
             var text = "%d %s%s %s".formatted(count, noun, count == 1 ? "" : "s", verb.next());
             if (count > 0) {

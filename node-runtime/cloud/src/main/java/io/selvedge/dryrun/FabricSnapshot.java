@@ -14,7 +14,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.record.SignedRecords;
+import io.selvedge.replication.record.SignedRecordFilters;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -39,7 +39,7 @@ public record FabricSnapshot(
         List<SignedRecord> records,
         SortedMap<String, NodeKeys> keys) {
     public FabricSnapshot {
-        records = SignedRecords.newest(records);
+        records = SignedRecordFilters.newest(records);
         keys = Collections.unmodifiableSortedMap(new TreeMap<>(keys));
     }
 
@@ -56,7 +56,8 @@ public record FabricSnapshot(
      */
     SortedSet<String> grantedNodes() {
         var names = new TreeSet<String>();
-        SignedRecords.payloads(records, NodeGrant.class).forEach(grant -> names.add(grant.name()));
+        SignedRecordFilters.payloads(records, NodeGrant.class)
+                .forEach(grant -> names.add(grant.name()));
         return names;
     }
 

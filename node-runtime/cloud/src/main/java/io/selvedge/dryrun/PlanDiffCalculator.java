@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.dryrun;
 
-import io.selvedge.dryrun.DryRunResult.Action;
-import io.selvedge.dryrun.DryRunResult.FilterPairChange;
+import io.selvedge.dryrun.DryRunResult.AllowedCidrPairChange;
+import io.selvedge.dryrun.DryRunResult.ChangeKind;
+import io.selvedge.dryrun.DryRunResult.HostResourceChange;
 import io.selvedge.dryrun.DryRunResult.NodeChange;
-import io.selvedge.dryrun.DryRunResult.ResourceChange;
 import io.selvedge.dryrun.DryRunResult.TunnelChange;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.NodeGrant;
@@ -14,7 +14,7 @@ import io.selvedge.model.Role;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.FilterResource.AllowedPair;
+import io.selvedge.plan.FilterResource.AllowedCidrPair;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.IncrementalPlanner;
@@ -53,8 +53,8 @@ final class PlanDiffCalculator {
     private final Map<Cidr, String> owners = new HashMap<>();
     private final List<NodeChange> nodes = new ArrayList<>();
     private final SortedMap<String, TunnelChange> tunnels = new TreeMap<>();
-    private final SortedMap<String, FilterPairChange> pairs = new TreeMap<>();
-    private final SortedMap<String, List<ResourceChange>> resources = new TreeMap<>();
+    private final SortedMap<String, AllowedCidrPairChange> pairs = new TreeMap<>();
+    private final SortedMap<String, List<HostResourceChange>> resources = new TreeMap<>();
 
     PlanDiffCalculator(
             View before, View after, Function<Set<Role>, HostNetworkSettings> hostConfigs) {
@@ -84,7 +84,7 @@ final class PlanDiffCalculator {
     }
 
     private void compare(Subject node, NodeGrant grant) {
-        var change = GrantChange.of(grant(before, node), grant(after, node));
+        var change = GrantChangeDescriber.of(grant(before, node), grant(after, node));
         if (change != null) {
             nodes.add(change);
         }
@@ -97,7 +97,7 @@ final class PlanDiffCalculator {
         if (oldPlan.equals(newPlan)) {
             return;
         }
-        var changes = new ArrayList<ResourceChange>();
+        var changes = new ArrayList<HostResourceChange>();
         compare("ip", oldPlan, newPlan, Plan::ip, changes);
         compare("filter", oldPlan, newPlan, Plan::filter, changes);
         compare("cni", oldPlan, newPlan, Plan::cni, changes);
@@ -152,26 +152,27 @@ final class PlanDiffCalculator {
             Plan oldPlan,
             Plan newPlan,
             Function<Plan, PersistentSortedMap<String, PlannedResource<R>>> resourcesOf,
-            List<ResourceChange> changes) {
+            List<HostResourceChange> changes) {
         var old = resourcesOf.apply(oldPlan);
         var now = resourcesOf.apply(newPlan);
         var keys = now.changedKeys(old);
         for (var key : keys) {
             var planned = old.get(key);
             if (planned != null && !now.containsKey(key)) {
-                changes.add(change(Action.REMOVE, part, key, oldPlan.reasonFor(planned)));
+                changes.add(change(ChangeKind.REMOVE, part, key, oldPlan.reasonFor(planned)));
             }
         }
         for (var key : keys) {
             var planned = now.get(key);
             if (planned != null && !old.containsKey(key)) {
-                changes.add(change(Action.ADD, part, key, newPlan.reasonFor(planned)));
+                changes.add(change(ChangeKind.ADD, part, key, newPlan.reasonFor(planned)));
             }
         }
     }
 
-    private ResourceChange change(Action action, String part, String key, PlanReason reason) {
-        return new ResourceChange(
+    private HostResourceChange change(
+            ChangeKind action, String part, String key, PlanReason reason) {
+        return new HostResourceChange(
                 action,
                 part,
                 key,
@@ -216,19 +217,19 @@ final class PlanDiffCalculator {
         }
         oldPlan.forEach((key, planned) -> {
             if (!newPlan.containsKey(key)) {
-                addPairChange(Action.REMOVE, planned, own);
+                addPairChange(ChangeKind.REMOVE, planned, own);
             }
         });
         newPlan.forEach((key, planned) -> {
             if (!oldPlan.containsKey(key)) {
-                addPairChange(Action.ADD, planned, own);
+                addPairChange(ChangeKind.ADD, planned, own);
             }
         });
     }
 
     private void addPairChange(
-            Action action, PlannedResource<FilterResource> planned, SortedSet<Cidr> own) {
-        if (!(planned.resource() instanceof AllowedPair(var source, var destination))
+            ChangeKind action, PlannedResource<FilterResource> planned, SortedSet<Cidr> own) {
+        if (!(planned.resource() instanceof AllowedCidrPair(var source, var destination))
                 || !own.contains(source)) {
             return;
         }
@@ -236,7 +237,7 @@ final class PlanDiffCalculator {
         var to = owners.getOrDefault(destination, "");
         boolean ordered = (from + " " + source).compareTo(to + " " + destination) <= 0;
         var change =
-                new FilterPairChange(
+                new AllowedCidrPairChange(
                         action,
                         ordered ? from : to,
                         ordered ? to : from,
@@ -257,8 +258,8 @@ final class PlanDiffCalculator {
             if (oldPeer == null || newPeer == null || !isSame(oldPeer, newPeer)) {
                 var action =
                         oldPeer == null
-                                ? Action.ADD
-                                : newPeer == null ? Action.REMOVE : Action.CHANGE;
+                                ? ChangeKind.ADD
+                                : newPeer == null ? ChangeKind.REMOVE : ChangeKind.CHANGE;
                 var ends = new TreeSet<>(List.of(node, peer.name()));
                 tunnels.put(
                         String.join(" ", ends),

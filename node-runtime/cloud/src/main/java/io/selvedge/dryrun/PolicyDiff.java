@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.dryrun;
 
-import io.selvedge.dryrun.DryRunResult.Action;
+import io.selvedge.dryrun.DryRunResult.ChangeKind;
 import java.util.List;
 
 /**
@@ -21,11 +21,11 @@ public record PolicyDiff(List<ConnectionChange> changes, List<String> notes, boo
 
     /**
      * The connections from each of the clients to each of the servers that become allowed ({@link
-     * Action#ADD}) or blocked ({@link Action#REMOVE}). Each client or server is the description of
-     * a group of pods or addresses.
+     * ChangeKind#ADD}) or blocked ({@link ChangeKind#REMOVE}). Each client or server is the
+     * description of a group of pods or addresses.
      */
     public record ConnectionChange(
-            Action action,
+            ChangeKind action,
             List<String> clients,
             List<String> servers,
             String ports,

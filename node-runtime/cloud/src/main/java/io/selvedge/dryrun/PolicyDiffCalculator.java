@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.dryrun;
 
-import io.selvedge.dryrun.DryRunResult.Action;
+import io.selvedge.dryrun.DryRunResult.ChangeKind;
 import io.selvedge.dryrun.PolicyDiff.ConnectionChange;
 import io.selvedge.dryrun.PolicyPeerGrouper.Group;
 import io.selvedge.explain.PolicyDecisionText;
@@ -61,7 +61,7 @@ final class PolicyDiffCalculator {
             PolicyEvaluator evaluator) {}
 
     /** The selections of a group in one direction. */
-    private record DirectionPolicies(
+    private record PoliciesBeforeAndAfter(
             PodWithPolicies before, PodWithPolicies after, boolean changed) {}
 
     /**
@@ -71,13 +71,13 @@ final class PolicyDiffCalculator {
      */
     private record ComparedGroup(
             Group group,
-            DirectionPolicies egress,
-            DirectionPolicies ingress,
+            PoliciesBeforeAndAfter egress,
+            PoliciesBeforeAndAfter ingress,
             boolean relabelled,
             BitSet nodes,
             BitSet reachable) {}
 
-    private record ConnectionEffect(Action action, String ports, String reason) {}
+    private record ConnectionEffect(ChangeKind action, String ports, String reason) {}
 
     private PolicyDiffCalculator(PolicyIntent before, PolicyIntent after, View view) {
         this.before = before;
@@ -134,7 +134,7 @@ final class PolicyDiffCalculator {
                                     effect.ports(),
                                     effect.reason())));
         });
-        changes.sort(Comparator.comparing(change -> change.action() != Action.REMOVE));
+        changes.sort(Comparator.comparing(change -> change.action() != ChangeKind.REMOVE));
         return new PolicyDiff(changes, notes(members, old, current, complete), complete);
     }
 
@@ -170,7 +170,7 @@ final class PolicyDiffCalculator {
                 reachable);
     }
 
-    private static DirectionPolicies side(
+    private static PoliciesBeforeAndAfter side(
             Group group,
             Cni cni,
             Direction direction,
@@ -178,7 +178,8 @@ final class PolicyDiffCalculator {
             Map<Cni, PolicyEvaluator> current) {
         var first = selection(group.before(), direction, Objects.requireNonNull(old.get(cni)));
         var second = selection(group.after(), direction, Objects.requireNonNull(current.get(cni)));
-        return new DirectionPolicies(first, second, !first.policies().equals(second.policies()));
+        return new PoliciesBeforeAndAfter(
+                first, second, !first.policies().equals(second.policies()));
     }
 
     private static PodWithPolicies selection(
@@ -291,7 +292,7 @@ final class PolicyDiffCalculator {
                                 index == 0 ? "the client" : "the server");
                 changed.computeIfAbsent(
                                 new ConnectionEffect(
-                                        allowed ? Action.ADD : Action.REMOVE, "", reason),
+                                        allowed ? ChangeKind.ADD : ChangeKind.REMOVE, "", reason),
                                 _ -> new ArrayList<>())
                         .add(span);
             }

@@ -87,7 +87,7 @@ final class PolicyPeerGrouper {
         for (var policy : policies().toList()) {
             selectors(policy).forEach(selector -> selectors.add(selector.pods()));
             for (var peer : peers(policy).toList()) {
-                if (peer instanceof Peer.Network(var cidr, var except)) {
+                if (peer instanceof Peer.CidrPeer(var cidr, var except)) {
                     cidrs.add(cidr);
                     cidrs.addAll(except);
                 }
@@ -353,7 +353,7 @@ final class PolicyPeerGrouper {
         return Stream.concat(
                 Stream.of(policy.subject()),
                 peers(policy)
-                        .filter(Peer.Pods.class::isInstance)
-                        .map(peer -> ((Peer.Pods) peer).selector()));
+                        .filter(Peer.PodSelectorPeer.class::isInstance)
+                        .map(peer -> ((Peer.PodSelectorPeer) peer).selector()));
     }
 }

@@ -5,7 +5,7 @@ package io.selvedge.enrollment;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.authority.files.OfflineRootKey;
-import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.authority.files.RegisteredNode;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.authority.recovery.AuthorityRebuilder;
@@ -232,7 +232,8 @@ public record AuthorityDirectory(Path path) {
     }
 
     RecordSigner signer() throws IOException {
-        return RecordKeyFile.read(path.resolve(AuthorityDirectories.KEY_FILE), MISSING_FILE_HINT);
+        return RecordSigningKeyFile.read(
+                path.resolve(AuthorityDirectories.KEY_FILE), MISSING_FILE_HINT);
     }
 
     CertificateAuthority issuer() throws IOException {

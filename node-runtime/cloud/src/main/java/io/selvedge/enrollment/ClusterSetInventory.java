@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterSetInventory {
     private final NodeEnrollment enrollment;
-    private final ClusterSetInvitations invitations;
+    private final ClusterSetTokenManager invitations;
     private final ClusterSetState state;
     private final Intent intent;
     private final View view;
@@ -36,7 +36,7 @@ public final class ClusterSetInventory {
     private ClusterSetInventory(NodeEnrollment enrollment, Intent intent, View view, Instant now)
             throws IOException {
         this.enrollment = enrollment;
-        this.invitations = new ClusterSetInvitations(enrollment.authority());
+        this.invitations = new ClusterSetTokenManager(enrollment.authority());
         this.state = enrollment.authority().clusterSet().read().state();
         this.intent = intent;
         this.view = view;
@@ -86,7 +86,7 @@ public final class ClusterSetInventory {
     }
 
     private ClusterSetInventoryEntry own() throws IOException {
-        var failure = new ClusterSetJoin(enrollment, () -> now).failure();
+        var failure = new ClusterSetJoiner(enrollment, () -> now).failure();
         var host = state.host();
         if (host != null && !host.left()) {
             var problem = view.clusterSet().problems().get(self);

@@ -38,13 +38,13 @@ final class ClusterSetJoinRegistrar {
 
     private final NodeEnrollment enrollment;
     private final AuthorityDirectory authority;
-    private final ClusterSetInvitations invitations;
+    private final ClusterSetTokenManager invitations;
     private final InstantSource clock;
 
     ClusterSetJoinRegistrar(NodeEnrollment enrollment, InstantSource clock) {
         this.enrollment = enrollment;
         this.authority = enrollment.authority();
-        this.invitations = new ClusterSetInvitations(authority);
+        this.invitations = new ClusterSetTokenManager(authority);
         this.clock = clock;
     }
 
@@ -146,7 +146,7 @@ final class ClusterSetJoinRegistrar {
                         "the token expired at %s; run 'selvedge cluster invite %s' on the host"
                                 .formatted(token.until(), cluster));
             }
-            ClusterSetInvitations.requireNotMember(state);
+            ClusterSetTokenManager.requireNotMember(state);
             requireOwnRoot(request, state);
             requirePermitted(request, intent);
             ranges = assignRanges(request, profile, intent, own, state);

@@ -40,7 +40,7 @@ public final class JoinListener implements AutoCloseable {
     private final ExecutorService threads;
     private final JoinRequestHandler registrar;
     private final ClusterSetJoinRegistrar clusters;
-    private final TokenAdmission tokens;
+    private final ServiceAccountJoinValidator tokens;
     private final JoinRejectionLog rejections;
     private final AuthFailureLimiter failureLimiter = new AuthFailureLimiter();
     private final InstantSource clock;
@@ -49,7 +49,7 @@ public final class JoinListener implements AutoCloseable {
             DirectoryLock lock,
             HttpsServer server,
             NodeEnrollment enrollment,
-            TokenAdmission tokens,
+            ServiceAccountJoinValidator tokens,
             InstantSource clock) {
         this.lock = lock;
         this.server = server;
@@ -71,7 +71,7 @@ public final class JoinListener implements AutoCloseable {
             InetSocketAddress address,
             SSLContext tls,
             NodeEnrollment enrollment,
-            TokenAdmission tokens,
+            ServiceAccountJoinValidator tokens,
             InstantSource clock)
             throws IOException {
         JdkHttpServerLimits.apply();

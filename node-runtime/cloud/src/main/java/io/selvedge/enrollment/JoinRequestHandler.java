@@ -55,7 +55,8 @@ public final class JoinRequestHandler {
                             .formatted(request.node()));
         }
         var keys = keys(request);
-        // ReinstallRecovery marks lost keys as revoked, but does not wait for the publication.
+        // ReinstalledNodeReadmission marks lost keys as revoked, but does not wait for the
+        // publication.
         var authority = enrollment.authority();
         var registered = new RegistrationStore(authority.registrations()).of(request.node());
         var previous = registered.isRevocationPending() ? registered.keys() : null;

@@ -6,7 +6,7 @@ import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.disk.SecretDirectory;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.directory.ManifestDirectory;
+import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
@@ -47,9 +47,9 @@ public record NodeEnrollment(
      * @param published all records that the authority has published, for these nodes and for others
      * @param problems messages that describe other problems and how to fix them
      */
-    public record Enrolled(
+    public record EnrollmentResult(
             List<NodeGrant> grants, List<SignedRecord> published, List<String> problems) {
-        public Enrolled {
+        public EnrollmentResult {
             grants = List.copyOf(grants);
             published = List.copyOf(published);
             problems = List.copyOf(problems);
@@ -69,7 +69,7 @@ public record NodeEnrollment(
      */
     public Intent intent() throws IOException {
         var intent =
-                switch (new ManifestDirectory(manifests).read()) {
+                switch (new ManifestDirectoryReader(manifests).read()) {
                     case IntentResult.Loaded(var loaded, _, _) -> loaded;
                     case IntentResult.Unreadable(var reason) -> throw new IOException(reason);
                     case IntentResult.Rejected(var errors) ->
@@ -96,7 +96,7 @@ public record NodeEnrollment(
      * replaced with its last valid version, so one error does not prevent nodes from joining.
      */
     public Intent effectiveIntent() throws IOException {
-        var directory = new ManifestDirectory(manifests);
+        var directory = new ManifestDirectoryReader(manifests);
         var result =
                 manifests.equals(authority.path())
                         ? authority.effectiveIntent().stored(directory.name())
@@ -122,7 +122,7 @@ public record NodeEnrollment(
      * @param directories the enrollment directory to create for each node, by node name; none of
      *     them may exist yet
      */
-    public Enrolled enroll(SortedMap<String, Path> directories) throws IOException {
+    public EnrollmentResult enroll(SortedMap<String, Path> directories) throws IOException {
         requireDeclared(intent(), directories.keySet());
         try (var _ = authority.lock()) {
             var nodes = new ArrayList<StagedEnrollmentDirectory>();
@@ -155,7 +155,7 @@ public record NodeEnrollment(
         }
     }
 
-    private Enrolled finish(List<StagedEnrollmentDirectory> nodes) throws IOException {
+    private EnrollmentResult finish(List<StagedEnrollmentDirectory> nodes) throws IOException {
         var names = new TreeMap<RecordPublicKey, String>();
         nodes.forEach(node -> names.put(node.recordKey(), node.name()));
         var enrolled = awaitGrants(names);
@@ -171,7 +171,7 @@ public record NodeEnrollment(
      *
      * @param registered the node names, by record key
      */
-    Enrolled awaitGrants(SortedMap<RecordPublicKey, String> registered) throws IOException {
+    EnrollmentResult awaitGrants(SortedMap<RecordPublicKey, String> registered) throws IOException {
         var issued =
                 grantIssuer.await(
                         authority.with(manifests),
@@ -192,7 +192,7 @@ public record NodeEnrollment(
             grants.add(grant);
         }
         grants.sort(Comparator.comparing(NodeGrant::name));
-        return new Enrolled(grants, published, issued.problems());
+        return new EnrollmentResult(grants, published, issued.problems());
     }
 
     /**

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.disk.SecretDirectory;
 import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
@@ -31,6 +31,7 @@ public record RootKeyDirectory(Path path) {
     }
 
     public RecordSigner signer() throws IOException {
-        return RecordKeyFile.read(key(), "specify the directory created by 'selvedge enroll root'");
+        return RecordSigningKeyFile.read(
+                key(), "specify the directory created by 'selvedge enroll root'");
     }
 }

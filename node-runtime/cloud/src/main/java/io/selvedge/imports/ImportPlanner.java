@@ -307,7 +307,7 @@ public final class ImportPlanner {
             @Nullable ServiceSpec local,
             List<EndpointCandidate> working,
             ServiceImportInputs now) {
-        var problem = GlobalImportPlanner.exportProblem(local, working, now);
+        var problem = GlobalServiceImportBuilder.exportProblem(local, working, now);
         exportProblems.compute(id, (_, _) -> problem == null ? null : problem.message());
         var merged = now.imported.get(id, local);
         if (merged != null && merged.exporters().getLast().isRemote()) {
@@ -340,7 +340,7 @@ public final class ImportPlanner {
                 overLimit.add(id);
             }
         });
-        return new GlobalImportPlanner(merged, now).plan(derived, problem);
+        return new GlobalServiceImportBuilder(merged, now).plan(derived, problem);
     }
 
     private static ServiceSpec.Pod pod(EndpointCandidate endpoint) {

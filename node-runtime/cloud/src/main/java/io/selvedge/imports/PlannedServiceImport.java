@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 public record PlannedServiceImport(
         String namespace,
         String name,
-        Properties properties,
+        MergedExportProperties properties,
         List<IpFamily> families,
         List<IpAddress> ips,
         @Nullable DerivedService derived,
@@ -57,7 +57,7 @@ public record PlannedServiceImport(
      * @param labels the exported labels, which may be hostile
      * @param annotations the exported annotations, which may be hostile
      */
-    public record Properties(
+    public record MergedExportProperties(
             boolean headless,
             SortedMap<ServiceSpec.Port, String> ports,
             int affinitySeconds,

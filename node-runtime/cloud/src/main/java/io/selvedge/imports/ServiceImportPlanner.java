@@ -101,7 +101,7 @@ record ServiceImportPlanner(
         return new PlannedServiceImport(
                 service.namespace(),
                 service.name(),
-                new PlannedServiceImport.Properties(
+                new PlannedServiceImport.MergedExportProperties(
                         service.isHeadless(),
                         new TreeMap<>(service.appProtocols()),
                         service.affinitySeconds(),

@@ -28,7 +28,7 @@ public interface ApiKind {
 
     /** Returns the same objects in another API version. */
     default ApiKind inVersion(String apiVersion) {
-        return new VersionedApiKind(
+        return new NonPreferredVersionKind(
                 apiVersion, kindName(), plural(), isNamespaced(), namespace(), selector());
     }
 

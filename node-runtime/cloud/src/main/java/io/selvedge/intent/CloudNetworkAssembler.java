@@ -9,7 +9,7 @@ import io.selvedge.intent.DeclaredObject.OfNode;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
@@ -75,10 +75,10 @@ final class CloudNetworkAssembler {
         return ValueWithLocation.values(node.podCidrsUnder(fabric.cni()));
     }
 
-    CloudToEdgePolicy access(OfNode node) {
+    CloudToEdgeAccess access(OfNode node) {
         return node.isEdge()
-                ? new CloudToEdgePolicy(node.node().cloudAccess().denied(), addresses(node))
-                : CloudToEdgePolicy.PODS_ONLY;
+                ? new CloudToEdgeAccess(node.node().cloudAccess().denied(), addresses(node))
+                : CloudToEdgeAccess.PODS_ONLY;
     }
 
     /**

@@ -57,7 +57,7 @@ public sealed interface DeclaredObject {
         return title();
     }
 
-    /** Returns whether the object is of a kind that {@link IntentKind#isForPolicies}. */
+    /** Returns whether the object is of a kind that {@link IntentObjectKind#isForPolicies}. */
     default boolean isForPolicies() {
         return this instanceof OfPod || this instanceof OfPolicy || this instanceof OfNamespace;
     }
@@ -443,8 +443,10 @@ public sealed interface DeclaredObject {
             boolean isSubstitute,
             ManifestJson manifest)
             implements DeclaredObject {
-        public IntentKind kind() {
-            return policy.namespace().isEmpty() ? IntentKind.CLUSTER_POLICY : IntentKind.POLICY;
+        public IntentObjectKind kind() {
+            return policy.namespace().isEmpty()
+                    ? IntentObjectKind.CLUSTER_POLICY
+                    : IntentObjectKind.POLICY;
         }
 
         @Override

@@ -39,7 +39,7 @@ final class EffectiveManifestObjects {
     private boolean incomplete;
 
     EffectiveManifestObjects(
-            String source, DeclaredObjects.Snapshot declared, LastGoodObjects last) {
+            String source, IntentSourceReadResult.Snapshot declared, LastGoodObjects last) {
         this(declared, last);
         if (!effective.containsKey(FABRIC)) {
             restoreFabric(source);
@@ -47,12 +47,12 @@ final class EffectiveManifestObjects {
     }
 
     /** Tracks a part of the objects that does not include the Fabric. */
-    EffectiveManifestObjects(DeclaredObjects.Snapshot declared, LastGoodObjects last) {
+    EffectiveManifestObjects(IntentSourceReadResult.Snapshot declared, LastGoodObjects last) {
         this.last = last;
         addAll(declared);
     }
 
-    private void addAll(DeclaredObjects.Snapshot declared) {
+    private void addAll(IntentSourceReadResult.Snapshot declared) {
         var unparsedFiles = new HashSet<String>();
         var unreadableFiles = new HashSet<String>();
         var cluster = declared.rejections().isEmpty() ? "" : cluster(declared);
@@ -60,7 +60,8 @@ final class EffectiveManifestObjects {
             errors.add(rejection.error().withClusterName(cluster));
             if (rejection.key().isEmpty()) {
                 unparsedFiles.add(rejection.error().file());
-                if (!(rejection.restriction() instanceof RejectedChangeRestriction.FileFullyRead)) {
+                if (!(rejection.restriction()
+                        instanceof RejectedChangeAccessRemoval.FileFullyRead)) {
                     unreadableFiles.add(rejection.error().file());
                 }
             } else {
@@ -83,7 +84,7 @@ final class EffectiveManifestObjects {
                 });
     }
 
-    private String cluster(DeclaredObjects.Snapshot declared) {
+    private String cluster(IntentSourceReadResult.Snapshot declared) {
         return Stream.concat(declared.declarations().stream(), last.objects().values().stream())
                 .filter(OfFabric.class::isInstance)
                 .map(fabric -> ((OfFabric) fabric).cluster())
@@ -202,17 +203,17 @@ final class EffectiveManifestObjects {
      *
      * @return the names of the nodes whose deletion is not confirmed yet
      */
-    SortedSet<String> restrictAccess(DeclaredObjects.Snapshot declared, String cluster) {
+    SortedSet<String> restrictAccess(IntentSourceReadResult.Snapshot declared, String cluster) {
         for (var declaration : declared.declarations()) {
             if (!isEffective(declaration)) {
-                restrict(declaration.key(), RejectedChangeRestriction.of(declaration));
+                restrict(declaration.key(), RejectedChangeAccessRemoval.of(declaration));
             }
         }
         var deletedNodes = new TreeSet<String>();
         var deletedMembers = new HashSet<String>();
         for (var rejection : declared.rejections()) {
             restrict(rejection.key(), rejection.restriction());
-            if (rejection.restriction() instanceof RejectedChangeRestriction.NodeDeleted
+            if (rejection.restriction() instanceof RejectedChangeAccessRemoval.NodeDeleted
                     && get(rejection.key()) instanceof OfNode node) {
                 deletedNodes.add(node.node().name());
                 deletedMembers.add(cluster + "." + node.node().name());
@@ -222,7 +223,8 @@ final class EffectiveManifestObjects {
             for (var community : all(OfCommunity.class)) {
                 var remaining = new HashSet<>(ValueWithLocation.values(community.members()));
                 remaining.removeAll(deletedMembers);
-                restrict(community.key(), new RejectedChangeRestriction.ReducedMembers(remaining));
+                restrict(
+                        community.key(), new RejectedChangeAccessRemoval.ReducedMembers(remaining));
             }
         }
         return deletedNodes;
@@ -232,18 +234,18 @@ final class EffectiveManifestObjects {
      * Adds the substitute of each invalid policy that has no valid version. Substitutes are stored
      * like valid versions, so that they survive a restart.
      */
-    void substituteInvalidPolicies(DeclaredObjects.Snapshot declared) {
+    void substituteInvalidPolicies(IntentSourceReadResult.Snapshot declared) {
         for (var rejection : declared.rejections()) {
             var now = get(rejection.key());
             if (rejection.restriction()
-                            instanceof RejectedChangeRestriction.InvalidPolicy(var substitute)
+                            instanceof RejectedChangeAccessRemoval.InvalidPolicy(var substitute)
                     && (now == null || (now instanceof OfPolicy policy && policy.isSubstitute()))) {
                 effective.put(rejection.key(), substitute);
             }
         }
     }
 
-    private void restrict(String key, @Nullable RejectedChangeRestriction restriction) {
+    private void restrict(String key, @Nullable RejectedChangeAccessRemoval restriction) {
         if (restriction != null) {
             effective.computeIfPresent(key, (_, object) -> restriction.applyTo(object));
         }

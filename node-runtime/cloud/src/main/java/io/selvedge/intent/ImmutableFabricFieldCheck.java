@@ -22,7 +22,7 @@ public record ImmutableFabricFieldCheck(String cluster, @Nullable Cidr fabricCid
      * Returns the declared objects, with the Fabric rejected if it conflicts with the immutable
      * settings.
      */
-    public DeclaredObjects.Snapshot check(DeclaredObjects.Snapshot declared) {
+    public IntentSourceReadResult.Snapshot check(IntentSourceReadResult.Snapshot declared) {
         return declared.checkFabrics(fabric -> Stream.ofNullable(fault(fabric)).toList());
     }
 

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class IncrementalIntentAssembly {
     private final String source;
     private final PolicyAssembler.Cache policies;
-    private DeclaredObjects.Snapshot read;
+    private IntentSourceReadResult.Snapshot read;
     private IntentResult.Loaded withoutPolicies;
     private IntentResult.Loaded result;
 
@@ -49,7 +49,7 @@ final class IncrementalIntentAssembly {
     /** Continues from a complete assembly that is stable and has no conflicting Services. */
     IncrementalIntentAssembly(
             String source,
-            DeclaredObjects.Snapshot read,
+            IntentSourceReadResult.Snapshot read,
             IntentResult.Loaded withoutPolicies,
             IntentResult.Loaded result,
             PolicyAssembler.Cache policies) {
@@ -64,9 +64,10 @@ final class IncrementalIntentAssembly {
      * Returns the result for the next snapshot, or null if all objects must be assembled again.
      * This object must not be used after it has returned null or thrown an exception.
      */
-    @Nullable IntentResult update(String name, DeclaredObjects.Snapshot now, LastGoodObjects last) {
-        if (!(read.declarations() instanceof IndexedDeclarations earlier
-                && now.declarations() instanceof IndexedDeclarations current
+    @Nullable IntentResult update(
+            String name, IntentSourceReadResult.Snapshot now, LastGoodObjects last) {
+        if (!(read.declarations() instanceof SortedDeclarationList earlier
+                && now.declarations() instanceof SortedDeclarationList current
                 && name.equals(source)
                 && last.equals(result.good())
                 && otherRejections(now).equals(otherRejections(read)))) {
@@ -77,14 +78,14 @@ final class IncrementalIntentAssembly {
         var topologyKeys = new ArrayList<String>();
         for (var key : current.byTitle().changedKeys(earlier.byTitle())) {
             var declared = current.byTitle().get(key);
-            if (IntentKind.isPolicyKey(key)) {
+            if (IntentObjectKind.isPolicyKey(key)) {
                 policiesChanged = true;
                 continue;
             }
-            if (IntentKind.isNodeOrCommunityKey(key)) {
+            if (IntentObjectKind.isNodeOrCommunityKey(key)) {
                 topologyKeys.add(key);
                 policiesChanged |= affectsPods(declared, earlier.withTitle(key));
-            } else if (!IntentKind.isServiceKey(key)) {
+            } else if (!IntentObjectKind.isServiceKey(key)) {
                 return null;
             }
             if (declared == null && mayFallBack(key)) {
@@ -126,9 +127,10 @@ final class IncrementalIntentAssembly {
                 && declared.podsByNode().containsKey(node.node().name());
     }
 
-    private static List<DeclaredObjects.Rejection> otherRejections(DeclaredObjects.Snapshot all) {
+    private static List<IntentSourceReadResult.Rejection> otherRejections(
+            IntentSourceReadResult.Snapshot all) {
         return all.rejections().stream()
-                .filter(each -> !IntentKind.isPolicyKey(each.key()))
+                .filter(each -> !IntentObjectKind.isPolicyKey(each.key()))
                 .toList();
     }
 
@@ -161,7 +163,7 @@ final class IncrementalIntentAssembly {
         var affected = new TreeSet<String>();
         for (var key : good.changedKeys(old)) {
             var versions = Stream.of(old, good).flatMap(all -> Stream.ofNullable(all.get(key)));
-            if (IntentKind.isServiceKey(key)) {
+            if (IntentObjectKind.isServiceKey(key)) {
                 for (var object : versions.toList()) {
                     if (affectsOthers(object)) {
                         return null;
@@ -173,7 +175,9 @@ final class IncrementalIntentAssembly {
                 }
             } else if (versions.findFirst().orElse(null) instanceof OfNode node
                     && !endpointInputs(old.get(key)).equals(endpointInputs(good.get(key)))) {
-                slicesByNode.keys(good.ofKind(IntentKind.ENDPOINTS), node.node().name()).stream()
+                slicesByNode
+                        .keys(good.ofKind(IntentObjectKind.ENDPOINTS), node.node().name())
+                        .stream()
                         .map(slice -> serviceOf(Objects.requireNonNull(good.get(slice))))
                         .forEach(affected::add);
             }
@@ -235,7 +239,7 @@ final class IncrementalIntentAssembly {
     /** Returns whether a cluster IP or node port of an object is used twice. */
     private boolean hasConflict(@Nullable DeclaredObject object, LastGoodObjects good) {
         var claims = claims(object);
-        var services = good.ofKind(IntentKind.SERVICE);
+        var services = good.ofKind(IntentObjectKind.SERVICE);
         return Set.copyOf(claims).size() < claims.size()
                 || claims.stream()
                         .anyMatch(each -> servicesByClaim.keys(services, each).size() > 1);
@@ -253,15 +257,16 @@ final class IncrementalIntentAssembly {
     }
 
     private AssembledService assemble(String id, LastGoodObjects good) {
-        var keys = new ArrayList<>(slicesByService.keys(good.ofKind(IntentKind.ENDPOINTS), id));
+        var keys =
+                new ArrayList<>(slicesByService.keys(good.ofKind(IntentObjectKind.ENDPOINTS), id));
         keys.add(DeclaredObject.key("Service", id));
         keys.add(DeclaredObject.key("ServiceExport", id));
         var own = keys.stream().flatMap(key -> Stream.ofNullable(good.get(key))).toList();
         var objects =
                 new EffectiveManifestObjects(
-                        new DeclaredObjects.Snapshot(own, List.of()), LastGoodObjects.EMPTY);
+                        new IntentSourceReadResult.Snapshot(own, List.of()), LastGoodObjects.EMPTY);
         var assembler =
-                new ServiceSetAssembler(
+                new AllServicesAssembler(
                         objects,
                         fabric(),
                         name -> (OfNode) good.get(DeclaredObject.key("Node", name)),
@@ -272,7 +277,10 @@ final class IncrementalIntentAssembly {
         return new AssembledService(services.get(id), new TreeSet<>(objects.errors()));
     }
 
-    /** Reuses the {@link ServiceExposureCheck} of a Service, which its endpoints do not affect. */
+    /**
+     * Reuses the {@link ServiceExternalAddressFilter} of a Service, which its endpoints do not
+     * affect.
+     */
     private ServiceIntent withCheckedExposure(String id, ServiceIntent service) {
         var checked = withoutPolicies.intent().services().get(id);
         return checked == null || !service.spec().hasExposure()

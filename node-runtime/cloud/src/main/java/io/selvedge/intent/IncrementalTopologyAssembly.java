@@ -58,7 +58,10 @@ final class IncrementalTopologyAssembly {
 
     /** Continues from the declared and the accepted objects of a stable assembly. */
     IncrementalTopologyAssembly(
-            String source, OfFabric fabric, DeclaredObjects.Snapshot read, LastGoodObjects good) {
+            String source,
+            OfFabric fabric,
+            IntentSourceReadResult.Snapshot read,
+            LastGoodObjects good) {
         this.source = source;
         this.fabric = fabric;
         this.connectorKeys =
@@ -66,18 +69,18 @@ final class IncrementalTopologyAssembly {
                         .map(connector -> DeclaredObject.key("Node", connector.node().value()))
                         .collect(Collectors.toSet());
         this.isSourceComplete =
-                read.ofKinds(List.of(IntentKind.FABRIC)).equals(List.of(fabric))
+                read.ofKinds(List.of(IntentObjectKind.FABRIC)).equals(List.of(fabric))
                         && read.rejections().stream()
                                 .noneMatch(each ->
                                         each.key().isEmpty()
                                                 || each.restriction()
                                                         instanceof
-                                                        RejectedChangeRestriction.NodeDeleted);
-        for (var kind : List.of(IntentKind.NODE, IntentKind.COMMUNITY)) {
+                                                        RejectedChangeAccessRemoval.NodeDeleted);
+        for (var kind : List.of(IntentObjectKind.NODE, IntentObjectKind.COMMUNITY)) {
             var declared = read.byTitle(kind);
             read.rejections().stream()
                     .filter(each -> each.restriction() != null || !declared.containsKey(each.key()))
-                    .map(DeclaredObjects.Rejection::key)
+                    .map(IntentSourceReadResult.Rejection::key)
                     .filter(key -> key.startsWith(kind.keyPrefix()))
                     .forEach(unsettled::add);
             declared.forEach((key, object) -> {
@@ -91,7 +94,7 @@ final class IncrementalTopologyAssembly {
                     .filter(key -> !declared.containsKey(key))
                     .forEach(unsettled::add);
         }
-        for (var block : good.ofKinds(List.of(IntentKind.BLOCK))) {
+        for (var block : good.ofKinds(List.of(IntentObjectKind.BLOCK))) {
             contestedCidrs.add(((OfCalicoBlock) block).cidr().value());
         }
     }
@@ -143,7 +146,7 @@ final class IncrementalTopologyAssembly {
                 && cloudSettings(before).equals(cloudSettings(now))
                 && !isContested(before)
                 && !isContested(now)
-                && !hasConflict(before, now, good.ofKind(IntentKind.NODE))
+                && !hasConflict(before, now, good.ofKind(IntentObjectKind.NODE))
                 && !changesExternalAddress(before, now, good);
     }
 
@@ -195,7 +198,7 @@ final class IncrementalTopologyAssembly {
             @Nullable DeclaredObject before, @Nullable DeclaredObject now, LastGoodObjects good) {
         var earlier = allAddresses(before, good);
         var current = allAddresses(now, good);
-        var services = good.ofKind(IntentKind.SERVICE);
+        var services = good.ofKind(IntentObjectKind.SERVICE);
         return Stream.concat(earlier.stream(), current.stream())
                 .filter(address -> earlier.contains(address) != current.contains(address))
                 .anyMatch(address -> !servicesByExternalAddress.keys(services, address).isEmpty());
@@ -210,7 +213,8 @@ final class IncrementalTopologyAssembly {
             var before = old.get(key);
             var now = good.get(key);
             if (before == null || now == null) {
-                affected.addAll(communitiesByNode.keys(good.ofKind(IntentKind.COMMUNITY), key));
+                affected.addAll(
+                        communitiesByNode.keys(good.ofKind(IntentObjectKind.COMMUNITY), key));
             }
             if (!edgeAddresses(before).equals(edgeAddresses(now))) {
                 addresses.addAll(edgeAddresses(before));
@@ -220,7 +224,7 @@ final class IncrementalTopologyAssembly {
         // An edge may use an address only while no other edge reports it.
         for (var version : List.of(old, good)) {
             for (var address : addresses) {
-                var edges = edgesByAddress.keys(version.ofKind(IntentKind.NODE), address);
+                var edges = edgesByAddress.keys(version.ofKind(IntentObjectKind.NODE), address);
                 if (edges.size() == 1) {
                     affected.addAll(edges);
                 }
@@ -233,19 +237,19 @@ final class IncrementalTopologyAssembly {
     private Set<String> withReferences(
             Set<String> affected, LastGoodObjects old, LastGoodObjects good) {
         var keys = new HashSet<>(affected);
-        var kinds = EnumSet.of(IntentKind.FABRIC, IntentKind.CLUSTER);
+        var kinds = EnumSet.of(IntentObjectKind.FABRIC, IntentObjectKind.CLUSTER);
         keys.addAll(connectorKeys);
         for (var key : affected) {
             var now = good.get(key);
             keys.addAll(memberKeys(old.get(key)));
             keys.addAll(memberKeys(now));
             for (var address : edgeAddresses(now)) {
-                edgesByAddress.keys(good.ofKind(IntentKind.NODE), address).stream()
+                edgesByAddress.keys(good.ofKind(IntentObjectKind.NODE), address).stream()
                         .limit(2)
                         .forEach(keys::add);
             }
             if (now instanceof OfNode node && !node.isEdge()) {
-                kinds.addAll(List.of(IntentKind.POOL, IntentKind.BLOCK));
+                kinds.addAll(List.of(IntentObjectKind.POOL, IntentObjectKind.BLOCK));
             }
         }
         kinds.forEach(kind -> keys.addAll(good.ofKind(kind).keySet()));
@@ -265,7 +269,7 @@ final class IncrementalTopologyAssembly {
         var clusterSet = intent.clusterSet();
         for (var key : keys) {
             var name = key.substring(key.indexOf(' ') + 1);
-            if (key.startsWith(IntentKind.NODE.keyPrefix())) {
+            if (key.startsWith(IntentObjectKind.NODE.keyPrefix())) {
                 nodes = nodes.with(name, other.nodes().get(name));
             } else {
                 communities = communities.with(name, other.communities().get(name));

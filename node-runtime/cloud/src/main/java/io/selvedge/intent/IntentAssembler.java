@@ -96,13 +96,16 @@ public final class IntentAssembler {
      * @param last the last valid objects, with the current addresses of DNS host names
      */
     public static IntentResult assemble(
-            String source, DeclaredObjects.Snapshot read, LastGoodObjects last) {
+            String source, IntentSourceReadResult.Snapshot read, LastGoodObjects last) {
         return assemble(source, read, last, new Cache());
     }
 
     /** Assembles an intent using a cache. The cache does not affect the result. */
     public static IntentResult assemble(
-            String source, DeclaredObjects.Snapshot read, LastGoodObjects last, Cache cache) {
+            String source,
+            IntentSourceReadResult.Snapshot read,
+            LastGoodObjects last,
+            Cache cache) {
         var incremental = cache.incremental;
         cache.incremental = null; // An update that fails leaves it unusable.
         var updated = incremental == null ? null : incremental.update(source, read, last);
@@ -135,18 +138,21 @@ public final class IntentAssembler {
     static IntentResult.@Nullable Loaded assembleSubset(
             String source, LastGoodObjects subset, LastGoodObjects last) {
         var declarations = subset.objects().values().stream().toList();
-        var read = new DeclaredObjects.Snapshot(declarations, List.of());
+        var read = new IntentSourceReadResult.Snapshot(declarations, List.of());
         return assembleWithoutPolicies(source, read, last, new Cache()).result()
                                 instanceof IntentResult.Loaded loaded
                         && loaded.good()
-                                .ofKinds(IntentKind.topologyKinds())
-                                .equals(subset.ofKinds(IntentKind.topologyKinds()))
+                                .ofKinds(IntentObjectKind.topologyKinds())
+                                .equals(subset.ofKinds(IntentObjectKind.topologyKinds()))
                 ? loaded
                 : null;
     }
 
     private static Assembly assembleWithoutPolicies(
-            String source, DeclaredObjects.Snapshot read, LastGoodObjects last, Cache cache) {
+            String source,
+            IntentSourceReadResult.Snapshot read,
+            LastGoodObjects last,
+            Cache cache) {
         var objects = new EffectiveManifestObjects(source, read, last);
         var assembler = new IntentAssembler(objects, last, cache);
         OfFabric fabric = null;
@@ -169,7 +175,7 @@ public final class IntentAssembler {
                         && result instanceof IntentResult.Loaded(_, _, var good)
                         && (objects.rejectionCount() == 0
                                 || good.changedKeys(last).stream()
-                                        .allMatch(IntentKind::isServiceKey)));
+                                        .allMatch(IntentObjectKind::isServiceKey)));
     }
 
     private void check(OfFabric fabric) {
@@ -307,7 +313,7 @@ public final class IntentAssembler {
      * Builds the intent from the accepted objects. References to missing or rejected objects are
      * omitted and reported as errors.
      */
-    private IntentResult buildResult(OfFabric fabric, DeclaredObjects.Snapshot read) {
+    private IntentResult buildResult(OfFabric fabric, IntentSourceReadResult.Snapshot read) {
         var deletedNodes = objects.restrictAccess(read, fabric.cluster());
         var clusterSet = clusterSet(fabric, deletedNodes);
         var connectors = new TreeMap<String, List<IpAddress>>();
@@ -343,12 +349,12 @@ public final class IntentAssembler {
             var members = members(fabric.cluster(), community, connectors.keySet());
             communities.put(community.name(), new CommunityIntent(community.name(), members));
         }
-        var serviceSet = new ServiceSetAssembler(objects, fabric, this::node, cache.services);
+        var serviceSet = new AllServicesAssembler(objects, fabric, this::node, cache.services);
         var services = serviceSet.assemble();
         var apiServers = CloudNetworkAssembler.apiServers(fabric, services);
         var known = new ArrayList<>(nodes.values());
         objects.all(OfNode.class).forEach(node -> known.add(node.node()));
-        new ServiceExposureCheck(fabric, known, connectors, apiServers)
+        new ServiceExternalAddressFilter(fabric, known, connectors, apiServers)
                 .apply(services, serviceSet::report);
         serviceSet.limitSizes(services);
         if (connectors.isEmpty() || objects.get(EffectiveManifestObjects.FABRIC) == null) {

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
  */
 public interface IntentSource extends AutoCloseable {
     /** Starts watching the source and notifying the listener. Call this method at most once. */
-    void start(Consumer<DeclaredObjects> listener);
+    void start(Consumer<IntentSourceReadResult> listener);
 
     @Override
     void close();

@@ -32,12 +32,12 @@ public record LastGoodObjects(
     }
 
     /**
-     * Returns either the objects for {@linkplain IntentKind#isForPolicies network policies} or all
-     * other objects.
+     * Returns either the objects for {@linkplain IntentObjectKind#isForPolicies network policies}
+     * or all other objects.
      */
     public LastGoodObjects part(boolean forPolicies) {
         var part = new TreeMap<String, DeclaredObject>();
-        for (var kind : IntentKind.values()) {
+        for (var kind : IntentObjectKind.values()) {
             if (kind.isForPolicies() == forPolicies) {
                 part.putAll(ofKind(kind));
             }
@@ -58,12 +58,12 @@ public record LastGoodObjects(
     }
 
     /** Returns the declarations of some kinds, without visiting the others. */
-    public List<DeclaredObject> ofKinds(List<IntentKind> kinds) {
+    public List<DeclaredObject> ofKinds(List<IntentObjectKind> kinds) {
         return kinds.stream().flatMap(kind -> ofKind(kind).values().stream()).toList();
     }
 
     /** Returns the objects of one kind by their keys, in logarithmic time. */
-    public PersistentSortedMap<String, DeclaredObject> ofKind(IntentKind kind) {
+    public PersistentSortedMap<String, DeclaredObject> ofKind(IntentObjectKind kind) {
         return PersistentSortedMap.withPrefix(index(), kind.keyPrefix());
     }
 

@@ -62,7 +62,10 @@ final class PolicyAssembler {
      * @param last all last valid objects
      */
     static IntentResult addTo(
-            IntentResult others, DeclaredObjects.Snapshot read, LastGoodObjects last, Cache cache) {
+            IntentResult others,
+            IntentSourceReadResult.Snapshot read,
+            LastGoodObjects last,
+            Cache cache) {
         var objects = new EffectiveManifestObjects(read.part(true), last.part(true));
         var errors = new TreeSet<>(others.errors());
         if (!(others instanceof IntentResult.Loaded(var intent, _, var good))) {
@@ -85,7 +88,7 @@ final class PolicyAssembler {
                 intent.withPolicies(policies), List.copyOf(errors), objects.toLastGood(good));
     }
 
-    private static boolean lacksFabric(DeclaredObjects.Snapshot read, String file) {
+    private static boolean lacksFabric(IntentSourceReadResult.Snapshot read, String file) {
         return read.declarations().stream().noneMatch(OfFabric.class::isInstance)
                 && read.rejections().stream()
                         .noneMatch(each ->
@@ -119,7 +122,7 @@ final class PolicyAssembler {
     }
 
     private PolicyIntent enabled(
-            DeclaredObjects.Snapshot read, Intent intent, boolean isKubernetes) {
+            IntentSourceReadResult.Snapshot read, Intent intent, boolean isKubernetes) {
         var declaredPolicies = objects.inKeyOrder(OfPolicy.class);
         var limited =
                 cache.policies.get(
@@ -167,9 +170,9 @@ final class PolicyAssembler {
         });
         cache.pods.retain(podsByNode.keySet());
         boolean wasNeverListed =
-                (read.isDenied(IntentKind.POD) && pods.isEmpty())
-                        || (read.isDenied(IntentKind.NAMESPACE) && namespaces.isEmpty())
-                        || (read.isDenied(IntentKind.POLICY) && policies.isEmpty());
+                (read.isDenied(IntentObjectKind.POD) && pods.isEmpty())
+                        || (read.isDenied(IntentObjectKind.NAMESPACE) && namespaces.isEmpty())
+                        || (read.isDenied(IntentObjectKind.POLICY) && policies.isEmpty());
         return wasNeverListed
                 ? PolicyIntent.UNKNOWN
                 : new PolicyIntent(true, isKubernetes, policies, namespaces, podsByNode, false);

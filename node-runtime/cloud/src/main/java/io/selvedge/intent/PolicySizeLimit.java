@@ -46,7 +46,9 @@ public final class PolicySizeLimit {
                 for (var port : rule.ports()) {
                     size +=
                             OVERHEAD
-                                    + (port instanceof Port.Named(_, var name) ? name.length() : 6);
+                                    + (port instanceof Port.NamedContainerPort(_, var name)
+                                            ? name.length()
+                                            : 6);
                 }
             }
         }
@@ -55,10 +57,10 @@ public final class PolicySizeLimit {
 
     private static int size(Peer peer) {
         return switch (peer) {
-            case Peer.Pods(var selector) -> size(selector);
-            case Peer.Network(var cidr, var except) ->
+            case Peer.PodSelectorPeer(var selector) -> size(selector);
+            case Peer.CidrPeer(var cidr, var except) ->
                     OVERHEAD + (1 + except.size()) * (OVERHEAD + cidr.base().bits() / Byte.SIZE);
-            case Peer.Unsupported(var field) -> OVERHEAD + field.length();
+            case Peer.UnsupportedPeer(var field) -> OVERHEAD + field.length();
         };
     }
 

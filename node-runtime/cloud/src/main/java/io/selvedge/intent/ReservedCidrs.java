@@ -38,7 +38,11 @@ public record ReservedCidrs(LastGoodObjects accepted) {
 
     private Stream<ValueWithLocation<Cidr>> ranges() {
         return accepted
-                .ofKinds(List.of(IntentKind.CLUSTER, IntentKind.POOL, IntentKind.SERVICE_CIDR))
+                .ofKinds(
+                        List.of(
+                                IntentObjectKind.CLUSTER,
+                                IntentObjectKind.POOL,
+                                IntentObjectKind.SERVICE_CIDR))
                 .stream()
                 .flatMap(object ->
                         switch (object) {

@@ -4,10 +4,10 @@ package io.selvedge.intent;
 
 import io.selvedge.intent.DeclaredObject.OfEndpointSlice;
 import io.selvedge.intent.DeclaredObject.OfService;
-import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.MemoizingCache;
+import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.PodAttributes;
 import io.selvedge.model.ServiceSpec.Port;
@@ -44,7 +44,7 @@ final class ServiceAssembler {
             List<IpAddress> addresses,
             List<OfEndpointSlice> slices,
             List<String> zones,
-            @Nullable ClusterSetExport export) {}
+            @Nullable ServiceExportSettings export) {}
 
     /**
      * Indexes the given EndpointSlices by service.
@@ -67,7 +67,7 @@ final class ServiceAssembler {
      * @param export null if the service has no ServiceExport
      */
     ServiceIntent intent(
-            OfService service, List<IpAddress> addresses, @Nullable ClusterSetExport export) {
+            OfService service, List<IpAddress> addresses, @Nullable ServiceExportSettings export) {
         var own = slices.getOrDefault(service.spec().id(), List.of());
         var podZones =
                 service.prefers() == TopologyLevel.ALL
@@ -86,7 +86,7 @@ final class ServiceAssembler {
             OfService service,
             List<IpAddress> addresses,
             List<OfEndpointSlice> own,
-            @Nullable ClusterSetExport export) {
+            @Nullable ServiceExportSettings export) {
         var ports = new TreeSet<Port>();
         for (var port : service.spec().ports()) {
             // Use the target port of the largest slice as the default, so that few pods need an

@@ -5,10 +5,10 @@ package io.selvedge.intent;
 import io.selvedge.intent.DeclaredObject.OfFabric;
 import io.selvedge.intent.DeclaredObject.OfService;
 import io.selvedge.intent.DeclaredObject.OfServiceExport;
-import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.ServiceExportSettings;
 import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -24,22 +24,23 @@ record ServiceExportAssembler(EffectiveManifestObjects objects, OfFabric fabric)
      *
      * @param addresses the Service's cluster IPs that are within the Fabric's service CIDRs
      */
-    @Nullable ClusterSetExport exportOf(OfService service, List<IpAddress> addresses) {
+    @Nullable ServiceExportSettings exportOf(OfService service, List<IpAddress> addresses) {
         var key = DeclaredObject.key("ServiceExport", service.spec().id());
         if (!(objects.get(key) instanceof OfServiceExport export)) {
             return null;
         }
         var appProtocols = new TreeMap<>(service.exportable().appProtocols());
-        if (ClusterSetExport.size(appProtocols) > ClusterSetExport.MAX_APP_PROTOCOL_BYTES
-                || !appProtocols.values().stream().allMatch(ClusterSetExport::isQualifiedName)) {
+        if (ServiceExportSettings.size(appProtocols) > ServiceExportSettings.MAX_APP_PROTOCOL_BYTES
+                || !appProtocols.values().stream()
+                        .allMatch(ServiceExportSettings::isQualifiedName)) {
             appProtocols.clear();
             warn(
                     export,
                     "omits the appProtocol values of its Service, because one is invalid or they have more than %d bytes"
-                            .formatted(ClusterSetExport.MAX_APP_PROTOCOL_BYTES),
+                            .formatted(ServiceExportSettings.MAX_APP_PROTOCOL_BYTES),
                     "correct or remove spec.ports[].appProtocol of the Service");
         }
-        return new ClusterSetExport(
+        return new ServiceExportSettings(
                 export.createdAt(),
                 export.labels(),
                 export.annotations(),

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.ServiceExposureCheck.UnservedPart;
+import io.selvedge.intent.ServiceExternalAddressFilter.UnservedAddressOrPort;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.ServiceSpec;
 import java.util.Comparator;
@@ -22,7 +22,7 @@ final class ServiceSizeLimit {
     private ServiceSizeLimit() {}
 
     /** Returns the Service with as many endpoints as fit, preferring the ready endpoints. */
-    static ServiceIntent apply(ServiceIntent service, Consumer<UnservedPart> onFinding) {
+    static ServiceIntent apply(ServiceIntent service, Consumer<UnservedAddressOrPort> onFinding) {
         var spec = service.spec();
         if (spec.clusterIps().isEmpty() || spec.options().otherProxy()) {
             return service;
@@ -55,7 +55,7 @@ final class ServiceSizeLimit {
         }
         var limited = new ServiceIntent(spec, kept);
         onFinding.accept(
-                new UnservedPart(
+                new UnservedAddressOrPort(
                         "spec.ports",
                         ("only %d of %d endpoints are used, because the Service has %d"
                                         + " combinations of address, port and endpoint, and the"

@@ -96,12 +96,12 @@ final class SizeLimitedPolicies {
         addKeys(policy.subject());
         for (var rule : policy.rules().values().stream().flatMap(List::stream).toList()) {
             for (var peer : rule.peers()) {
-                if (peer instanceof Peer.Pods(var selector)) {
+                if (peer instanceof Peer.PodSelectorPeer(var selector)) {
                     addKeys(selector);
                 }
             }
             for (var port : rule.ports()) {
-                if (port instanceof Port.Named(_, var name)) {
+                if (port instanceof Port.NamedContainerPort(_, var name)) {
                     selectedPorts.add(name);
                 }
             }

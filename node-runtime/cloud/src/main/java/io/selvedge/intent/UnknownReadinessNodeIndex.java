@@ -16,6 +16,6 @@ public final class UnknownReadinessNodeIndex {
 
     /** Returns the names of the Nodes. The next call may change the returned set. */
     public Set<String> namesIn(LastGoodObjects objects) {
-        return names.terms(objects.ofKind(IntentKind.NODE));
+        return names.terms(objects.ofKind(IntentObjectKind.NODE));
     }
 }

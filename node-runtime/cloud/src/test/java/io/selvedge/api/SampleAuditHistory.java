@@ -21,12 +21,12 @@ import io.selvedge.model.ReportCause;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.ConvergenceReply;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
+import io.selvedge.node.diagnostics.DnsResolveReply;
 import io.selvedge.node.diagnostics.ExplainReply;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.PingReply;
 import io.selvedge.node.diagnostics.RemoteClustersReply;
-import io.selvedge.node.diagnostics.ResolveReply;
-import io.selvedge.node.diagnostics.ServiceReply;
+import io.selvedge.node.diagnostics.ServiceEndpointsReply;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -50,11 +50,14 @@ public final class SampleAuditHistory {
                         fabric(),
                         node(1, "plant-a"),
                         node(2, "plant-b"),
-                        named(EntityKind.COMMUNITY, "line", new AuditFact.OfCommunity(members())),
+                        named(
+                                EntityKind.COMMUNITY,
+                                "line",
+                                new AuditFact.CommunityDeclaration(members())),
                         named(
                                 EntityKind.SERVICE,
                                 "shop/till",
-                                new AuditFact.OfService(
+                                new AuditFact.DeclaredService(
                                         List.of("10.96.7.7"), List.of("TCP 80"), 2)),
                         tunnel(1, 60, TunnelHealth.PLANNED, "planned", "tunnel planned"),
                         tunnel(
@@ -69,8 +72,8 @@ public final class SampleAuditHistory {
      * Returns a live status in which edge1 was last seen a minute before {@link #END} and one
      * manifest is invalid.
      */
-    public static LiveFabricStatus liveStatus() {
-        return new LiveFabricStatus(
+    public static InMemoryAuthorityStatus liveStatus() {
+        return new InMemoryAuthorityStatus(
                 Map.of("edge1", END.minusSeconds(60)),
                 List.of(Problem.error("a.yaml:1:1: is wrong", "fix it")),
                 "5e1f0c3a9b7d2e46");
@@ -86,8 +89,8 @@ public final class SampleAuditHistory {
                     case DiagnosticsRequest.Explain _ -> ExplainReply.class;
                     case DiagnosticsRequest.Checks _ -> FabricHealth.class;
                     case DiagnosticsRequest.Clusters _ -> RemoteClustersReply.class;
-                    case DiagnosticsRequest.Service _ -> ServiceReply.class;
-                    case DiagnosticsRequest.Resolve _ -> ResolveReply.class;
+                    case DiagnosticsRequest.Service _ -> ServiceEndpointsReply.class;
+                    case DiagnosticsRequest.Resolve _ -> DnsResolveReply.class;
                     case DiagnosticsRequest.Convergence _ -> ConvergenceReply.class;
                     default -> PingReply.class;
                 };
@@ -192,7 +195,7 @@ public final class SampleAuditHistory {
 
     private static AuditEvent fabric() {
         var fact =
-                new AuditFact.OfFabric(
+                new AuditFact.DeclaredFabricSettings(
                         "beijing",
                         List.of("10.244.0.0/16"),
                         List.of("10.96.0.0/16"),
@@ -203,7 +206,7 @@ public final class SampleAuditHistory {
     private static AuditEvent node(int number, String site) {
         var name = "edge" + number;
         var fact =
-                new AuditFact.OfNode(
+                new AuditFact.DeclaredNodeAttributes(
                         name, List.of("edge"), site, "", "", List.of("line"), List.of());
         return auditEvent(
                 new EntityId(EntityKind.NODE, "beijing/uid-" + number),
@@ -239,7 +242,8 @@ public final class SampleAuditHistory {
                 event,
                 description,
                 new AuditFactChange(
-                        reporter, new AuditFact.TunnelEnd(reporter, health, description, false)),
+                        reporter,
+                        new AuditFact.ReportedTunnelState(reporter, health, description, false)),
                 null);
     }
 

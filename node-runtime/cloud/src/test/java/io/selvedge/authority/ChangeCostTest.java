@@ -11,10 +11,10 @@ import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.behavior.InMemoryEntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
-import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.directory.IncrementalManifestReader;
-import io.selvedge.intent.directory.ManifestDirectory;
+import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.model.PersistentSortedMap;
 import java.io.IOException;
@@ -81,7 +81,7 @@ class ChangeCostTest {
 
         Pipeline(Path directory, int edges) throws IOException {
             manifests = LargeFabricManifests.create(directory, edges);
-            reader = new IncrementalManifestReader(new ManifestDirectory(manifests.intent()));
+            reader = new IncrementalManifestReader(new ManifestDirectoryReader(manifests.intent()));
             builder = new EffectiveIntentBuilder(directory.resolve("good"), _ -> List.of());
             authority =
                     new InMemoryAuthority(
@@ -126,7 +126,7 @@ class ChangeCostTest {
         private void apply(String change) throws Exception {
             int events = authority.eventCount();
             mark = threads.getCurrentThreadAllocatedBytes();
-            var declared = (DeclaredObjects.Snapshot) reader.declared();
+            var declared = (IntentSourceReadResult.Snapshot) reader.declared();
             count(change + ": read");
             var result = (IntentResult.Loaded) builder.update("intent", declared);
             builder.id(result.good());

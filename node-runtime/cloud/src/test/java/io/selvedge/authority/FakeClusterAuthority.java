@@ -12,8 +12,8 @@ import io.selvedge.authority.clusterset.RemoteClusterOverlapCheck;
 import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.authority.files.OfflineRootKey;
 import io.selvedge.authority.files.RegistrationStore;
-import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.model.AuthorityConstraints;
@@ -25,7 +25,7 @@ import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.record.SignedRecords;
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.trust.TrustedMemberCluster;
 import io.selvedge.replication.trust.View;
 import java.nio.file.Files;
@@ -63,7 +63,7 @@ final class FakeClusterAuthority {
                     this::view, writer -> CompletableFuture.completedFuture(signedBy(writer)));
     private final EffectiveIntentBuilder manifests;
     private IntentReconciler reconciler;
-    private ClusterSetController controller;
+    private ClusterSetStoreSync controller;
     private ClusterSetIntent declared = ClusterSetIntent.NONE;
 
     FakeClusterAuthority(Path directory, String name, int number) throws Exception {
@@ -98,7 +98,7 @@ final class FakeClusterAuthority {
         reconciler =
                 new IntentReconciler(
                         new InMemoryEntityClient(entities), name, new SplittableRandom(1));
-        controller = new ClusterSetController(store, reconciler, records, this::receive);
+        controller = new ClusterSetStoreSync(store, reconciler, records, this::receive);
         trust(1, authority);
         settle();
     }
@@ -110,7 +110,7 @@ final class FakeClusterAuthority {
         reconciler =
                 new IntentReconciler(
                         new InMemoryEntityClient(entities), name, new SplittableRandom(1));
-        controller = new ClusterSetController(store, reconciler, records, this::receive);
+        controller = new ClusterSetStoreSync(store, reconciler, records, this::receive);
         settle();
     }
 
@@ -124,7 +124,7 @@ final class FakeClusterAuthority {
     }
 
     View view() {
-        return View.of(SignedRecords.decoded(node.values()), root.key());
+        return View.of(SignedRecordFilters.decoded(node.values()), root.key());
     }
 
     void receive(Collection<SignedRecord> received) {
@@ -148,11 +148,12 @@ final class FakeClusterAuthority {
         do {
             problems.clear();
             var snapshot =
-                    DeclaredObjects.Snapshot.concat(
+                    IntentSourceReadResult.Snapshot.concat(
                             List.of(
                                     ManifestReader.read("fabric.yaml", fabricYaml),
                                     moreYaml.isEmpty()
-                                            ? new DeclaredObjects.Snapshot(List.of(), List.of())
+                                            ? new IntentSourceReadResult.Snapshot(
+                                                    List.of(), List.of())
                                             : ManifestReader.read("more.yaml", moreYaml)));
             var loaded =
                     (IntentResult.Loaded)

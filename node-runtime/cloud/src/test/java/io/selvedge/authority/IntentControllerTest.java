@@ -14,13 +14,13 @@ import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.OfflineAuthorityRunner.Result.Enrolled;
 import io.selvedge.authority.clusterset.LocalClusterProfileBuilder;
 import io.selvedge.authority.files.AuthorityDirectories;
-import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.imports.DerivedService;
-import io.selvedge.imports.DerivedServiceAllocator;
-import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.imports.DerivedServiceIpAllocator;
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.directory.ManifestDirectory;
+import io.selvedge.intent.IntentSourceReadResult;
+import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.IntentHash;
@@ -35,7 +35,7 @@ import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.record.SignedRecords;
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -160,7 +160,8 @@ class IntentControllerTest {
                 _ -> {},
                 controller ->
                         controller.updateDerivedServices(
-                                new DerivedServiceAllocator.Request(List.of(derived), true)),
+                                new DerivedServiceIpAllocator.DesiredServices(
+                                        List.of(derived), true)),
                 reconciler -> {
                     await().atMost(Duration.ofSeconds(20))
                             .until(() -> !clusterIps(reconciler, derived).isEmpty());
@@ -360,7 +361,7 @@ class IntentControllerTest {
 
     private static List<ClusterSetAdmission> admissions(IntentReconciler reconciler)
             throws Exception {
-        return SignedRecords.payloads(reconciler.published(), ClusterSetAdmission.class);
+        return SignedRecordFilters.payloads(reconciler.published(), ClusterSetAdmission.class);
     }
 
     private static JournalSettings journal(AuthorityDirectories directories) throws Exception {
@@ -388,7 +389,7 @@ class IntentControllerTest {
             Consumer<IntentController> onStart,
             TestBody body)
             throws Exception {
-        var cores = new EntityFactory("beijing", RecordKeyFile.read(directories.key()));
+        var cores = new EntityFactory("beijing", RecordSigningKeyFile.read(directories.key()));
         var modeCheck =
                 new CloudNodeCountCheck("beijing", "cloud1", new TreeSet<>(List.of("cloud1")));
         try (var journal = Journal.open(journal(directories), modeCheck);
@@ -401,7 +402,7 @@ class IntentControllerTest {
                                 new ClusterSetRecordLookup(
                                         () ->
                                                 View.of(
-                                                        SignedRecords.decoded(stored),
+                                                        SignedRecordFilters.decoded(stored),
                                                         cores.signer().key()),
                                         _ -> CompletableFuture.completedFuture(stored)),
                                 _ -> {},
@@ -418,7 +419,8 @@ class IntentControllerTest {
      */
     private static String desiredHash(AuthorityDirectories directories) {
         var declared =
-                (DeclaredObjects.Snapshot) new ManifestDirectory(directories.intent()).declared();
+                (IntentSourceReadResult.Snapshot)
+                        new ManifestDirectoryReader(directories.intent()).declared();
         var effective = new EffectiveIntentBuilder(directories.lastGood(), _ -> List.of());
         return IntentHash.of(((IntentResult.Loaded) effective.preview("", declared)).good());
     }

@@ -82,7 +82,8 @@ class JournaledReportsTest {
         assertThat(journaled(entities, edge))
                 .filteredOn(JournaledReportsTest::isGenerated)
                 .containsExactlyElementsOf(all);
-        assertThat(journaled(entities, edge)).noneMatch(Report.Gap.class::isInstance);
+        assertThat(journaled(entities, edge))
+                .noneMatch(Report.LostReportsPlaceholder.class::isInstance);
         assertThat(entities.tunnels())
                 .filteredOn(event -> event.origin().reporter().equals(edge))
                 .extracting(event -> ((TunnelEvent.StageChanged) event).cause())

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.OfflineAuthorityRunner.Result.Enrolled;
 import io.selvedge.authority.files.AuthorityDirectories;
-import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.store.RecordBundleFile;
@@ -99,7 +99,7 @@ class OfflineAuthorityRunnerTest {
 
     @Test
     void copiesValidProofOfPossessionIntoGrant() throws IOException {
-        var authority = RecordKeyFile.read(directories.key()).key();
+        var authority = RecordSigningKeyFile.read(directories.key()).key();
         KeyFixtures.register(directories.registrations(), "edge1", authority);
         KeyFixtures.register(directories.registrations(), "edge2", KeyFixtures.signer().key());
 

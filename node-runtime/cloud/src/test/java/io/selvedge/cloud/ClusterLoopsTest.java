@@ -4,10 +4,10 @@ package io.selvedge.cloud;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.enrollment.ClusterSetInvitations;
+import io.selvedge.enrollment.ClusterSetTokenManager;
 import io.selvedge.enrollment.LoopbackCluster;
 import io.selvedge.join.ClusterSetToken;
-import io.selvedge.kube.status.ClusterSetStatus;
+import io.selvedge.kube.status.MemberClusterConditions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -62,10 +62,10 @@ class ClusterLoopsTest {
         now.set(now.get().plusSeconds(2));
         assertThat(step()).isEqualTo("Joined");
         assertThat(
-                        MemberClusterObjectLoop.status(host.inventory().values(), "", "")
+                        ClusterTokenAndStatusLoop.status(host.inventory().values(), "", "")
                                 .ready()
                                 .values())
-                .map(ClusterSetStatus.Condition::reason)
+                .map(MemberClusterConditions.Condition::reason)
                 .containsExactly("TunnelsDown");
 
         member.join().leave();
@@ -83,7 +83,7 @@ class ClusterLoopsTest {
         assertThat(joinedReason(host)).isEqualTo("Removed");
 
         var status =
-                MemberClusterObjectLoop.status(member.inventory().values(), "cluster-token", "");
+                ClusterTokenAndStatusLoop.status(member.inventory().values(), "cluster-token", "");
         assertThat(Objects.requireNonNull(status.joined().get("shanghai")).message())
                 .contains("no connector reaches the host", "join again with a new token");
         assertThat(member.entry("shanghai").unreachableHostNote()).isEmpty();
@@ -110,7 +110,7 @@ class ClusterLoopsTest {
         objects.put("shanghai", "");
         var second = reconcile();
         assertThat(second).as("after a user emptied the field").isNotEmpty().isNotEqualTo(first);
-        now.set(now.get().plus(ClusterSetInvitations.DEFAULT_VALIDITY));
+        now.set(now.get().plus(ClusterSetTokenManager.DEFAULT_VALIDITY));
         var third = reconcile();
         assertThat(third).as("after the expiry").isNotEmpty().isNotEqualTo(second);
 
@@ -135,7 +135,8 @@ class ClusterLoopsTest {
     }
 
     private static String joinedReason(LoopbackCluster side) throws IOException {
-        var status = MemberClusterObjectLoop.status(side.inventory().values(), "cluster-token", "");
+        var status =
+                ClusterTokenAndStatusLoop.status(side.inventory().values(), "cluster-token", "");
         return Objects.requireNonNull(status.joined().get("shanghai")).reason();
     }
 }

@@ -16,7 +16,7 @@ import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.api.AuditApi;
-import io.selvedge.api.LiveFabricStatus;
+import io.selvedge.api.InMemoryAuthorityStatus;
 import io.selvedge.api.SampleAuditHistory;
 import io.selvedge.json.Json;
 import io.selvedge.model.HealthChange;
@@ -88,7 +88,8 @@ final class ConsoleFixture implements AutoCloseable {
         health(0, HealthChange.Level.HEALTHY, "no problem is known", 1);
         report(1, 2, TunnelStage.ESTABLISHED, 1);
         report(2, 1, TunnelStage.ESTABLISHED, 1);
-        Supplier<LiveFabricStatus> live = () -> new LiveFabricStatus(lastSeen, rejections, null);
+        Supplier<InMemoryAuthorityStatus> live =
+                () -> new InMemoryAuthorityStatus(lastSeen, rejections, null);
         var api = new AuditApi(new JdbcAuditTrail(journal.reads()), now::get, live, this::diagnose);
         var granted =
                 new FabricStatus.Node(

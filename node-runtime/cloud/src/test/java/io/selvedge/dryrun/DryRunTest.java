@@ -9,14 +9,14 @@ import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.behavior.InMemoryEntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.authority.files.OfflineRootKey;
-import io.selvedge.dryrun.DryRunResult.Action;
-import io.selvedge.dryrun.DryRunResult.FilterPairChange;
-import io.selvedge.dryrun.DryRunResult.ResourceChange;
+import io.selvedge.dryrun.DryRunResult.AllowedCidrPairChange;
+import io.selvedge.dryrun.DryRunResult.ChangeKind;
+import io.selvedge.dryrun.DryRunResult.HostResourceChange;
 import io.selvedge.dryrun.DryRunResult.TunnelChange;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
@@ -40,7 +40,7 @@ import io.selvedge.plan.Plan;
 import io.selvedge.plan.Planner;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.record.SignedRecords;
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.trust.View;
 import java.lang.management.ManagementFactory;
 import java.security.SecureRandom;
@@ -62,7 +62,8 @@ import org.junit.jupiter.api.Timeout;
 class DryRunTest {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final String CLUSTER = "beijing";
-    private static final NetworkPolicy.Peer WEB = new NetworkPolicy.Peer.Pods(app("web"));
+    private static final NetworkPolicy.Peer WEB =
+            new NetworkPolicy.Peer.PodSelectorPeer(app("web"));
     private static final SortedMap<String, SortedMap<String, String>> SHOP =
             new TreeMap<>(Map.of("shop", new TreeMap<>()));
     private static final HostNetworkSettings HOST =
@@ -111,19 +112,19 @@ class DryRunTest {
         var byRelay = "community line; relayed because no direct path is known";
         assertThat(forecast.tunnels())
                 .contains(
-                        new TunnelChange(Action.REMOVE, "n1", "n2", byRelay),
-                        new TunnelChange(Action.ADD, "n1", "n3", byRelay));
+                        new TunnelChange(ChangeKind.REMOVE, "n1", "n2", byRelay),
+                        new TunnelChange(ChangeKind.ADD, "n1", "n3", byRelay));
         assertThat(forecast.pairs())
                 .containsExactlyInAnyOrder(
-                        new FilterPairChange(
-                                Action.REMOVE,
+                        new AllowedCidrPairChange(
+                                ChangeKind.REMOVE,
                                 "n1",
                                 "n2",
                                 "10.0.1.0/24",
                                 "10.0.2.0/24",
                                 "community line"),
-                        new FilterPairChange(
-                                Action.ADD,
+                        new AllowedCidrPairChange(
+                                ChangeKind.ADD,
                                 "n1",
                                 "n3",
                                 "10.0.1.0/24",
@@ -139,8 +140,8 @@ class DryRunTest {
             added.removeAll(before.get(node));
             var removed = new TreeSet<>(before.get(node));
             removed.removeAll(after.get(node));
-            assertThat(resources(forecast, node, Action.ADD)).as(node).isEqualTo(added);
-            assertThat(resources(forecast, node, Action.REMOVE)).as(node).isEqualTo(removed);
+            assertThat(resources(forecast, node, ChangeKind.ADD)).as(node).isEqualTo(added);
+            assertThat(resources(forecast, node, ChangeKind.REMOVE)).as(node).isEqualTo(removed);
         }
         assertThat(forecast(intent(), intent()).resourceChanges()).isEmpty();
     }
@@ -175,9 +176,9 @@ class DryRunTest {
 
         assertThat(forecast.nodes())
                 .extracting(node -> node.action())
-                .containsExactly(Action.REMOVE);
+                .containsExactly(ChangeKind.REMOVE);
         assertThat(forecast.tunnels())
-                .filteredOn(tunnel -> tunnel.action() == Action.REMOVE)
+                .filteredOn(tunnel -> tunnel.action() == ChangeKind.REMOVE)
                 .extracting(tunnel -> tunnel.low() + " " + tunnel.high())
                 .contains("n0 n2", "n1 n2");
         assertThat(forecast.affectedNodes()).contains("n0", "n1").doesNotContain("n2");
@@ -223,11 +224,11 @@ class DryRunTest {
         assertThat(cost).isLessThan(Duration.ofSeconds(20));
     }
 
-    private static Set<String> resources(DryRunResult forecast, String node, Action turn) {
+    private static Set<String> resources(DryRunResult forecast, String node, ChangeKind turn) {
         var resources = new TreeSet<String>();
         forecast.resourceChanges().getOrDefault(node, List.of()).stream()
                 .filter(change -> change.action() == turn)
-                .map(ResourceChange::resource)
+                .map(HostResourceChange::resource)
                 .forEach(resources::add);
         return resources;
     }
@@ -276,7 +277,7 @@ class DryRunTest {
     @Test
     void predictsEffectOnAddressesOutsideCluster() throws Exception {
         var office =
-                new NetworkPolicy.Peer.Network(
+                new NetworkPolicy.Peer.CidrPeer(
                         Cidr.parse("192.0.2.0/24"),
                         new TreeSet<>(Set.of(Cidr.parse("192.0.2.0/25"))));
 
@@ -315,7 +316,7 @@ class DryRunTest {
                 PolicyDiffCalculator.compare(
                         PolicyIntent.EMPTY,
                         proposed,
-                        View.of(SignedRecords.decoded(records()), root.key()),
+                        View.of(SignedRecordFilters.decoded(records()), root.key()),
                         1_000);
 
         assertThat(diff.changes()).isEmpty();
@@ -329,7 +330,7 @@ class DryRunTest {
         pods.put("outside-fabric", Objects.requireNonNull(pods.remove("n2")));
         var current = new PolicyIntent(true, true, isolated.policies(), SHOP, pods, false);
         var proposed = withCloud(CloudNetwork.Cni.CALICO).withPolicies(PolicyIntent.DISABLED);
-        var view = View.of(SignedRecords.decoded(records()), root.key());
+        var view = View.of(SignedRecordFilters.decoded(records()), root.key());
 
         assertThat(PolicyDiffCalculator.compare(current, proposed, view, 1_000).changes())
                 .isEmpty();
@@ -367,13 +368,16 @@ class DryRunTest {
             pods.put(pod.id(), pod);
         }
         for (int i = 0; i < 1_000; i++) {
-            var policy = policy("a" + i, new NetworkPolicy.Peer.Pods(app("a" + (i + 1) % 1_000)));
+            var policy =
+                    policy(
+                            "a" + i,
+                            new NetworkPolicy.Peer.PodSelectorPeer(app("a" + (i + 1) % 1_000)));
             policies.put(policy.id(), policy);
         }
         var byNode = new TreeMap<String, SortedMap<String, PodIdentity>>(Map.of("n1", pods));
         var before =
                 intent().withPolicies(new PolicyIntent(true, true, policies, SHOP, byNode, false));
-        policies.put("shop/a0", policy("a0", new NetworkPolicy.Peer.Pods(app("a2"))));
+        policies.put("shop/a0", policy("a0", new NetworkPolicy.Peer.PodSelectorPeer(app("a2"))));
         var after =
                 intent().withPolicies(new PolicyIntent(true, true, policies, SHOP, byNode, false));
 
@@ -381,7 +385,7 @@ class DryRunTest {
                 .containsExactly(
                         "- [shop/{app=a1} (5 pods)] to [shop/{app=a0} (5 pods)] on 5432/tcp",
                         "+ [shop/{app=a2} (5 pods)] to [shop/{app=a0} (5 pods)] on 5432/tcp");
-        var view = View.of(SignedRecords.decoded(records()), root.key());
+        var view = View.of(SignedRecordFilters.decoded(records()), root.key());
         var all = PolicyDiffCalculator.compare(PolicyIntent.EMPTY, after, view, 1_000);
         assertThat(all.complete()).isFalse();
         assertThat(all.notes()).singleElement().asString().contains("incomplete");
@@ -430,7 +434,7 @@ class DryRunTest {
     }
 
     private static NetworkPolicy policy(String app, NetworkPolicy.Peer... clients) {
-        var port = new NetworkPolicy.Port.Range(TransportProtocol.TCP, 5432, 5432);
+        var port = new NetworkPolicy.Port.NumericPortRange(TransportProtocol.TCP, 5432, 5432);
         var rule =
                 new NetworkPolicy.Rule(
                         "", NetworkPolicy.Action.ACCEPT, List.of(clients), List.of(port));
@@ -492,7 +496,7 @@ class DryRunTest {
                             new TreeSet<>(List.of(pods)),
                             List.of(),
                             new TreeSet<>(),
-                            CloudToEdgePolicy.PODS_ONLY,
+                            CloudToEdgeAccess.PODS_ONLY,
                             0));
         }
     }

@@ -148,7 +148,7 @@ class InvitationJoinTest {
                         enrollment,
                         List.copyOf(invite("edge3").addresses()),
                         NodeIdentity.load(temp.resolve("cloud1")).grant().ikeKey());
-        var recovery = new ReinstallRecovery(authority);
+        var recovery = new ReinstalledNodeReadmission(authority);
         var start = Instant.now();
         recovery.update("first", Map.of(), Set.of(), Set.of(), start);
         var used = invite("edge1");
@@ -429,7 +429,7 @@ class InvitationJoinTest {
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 TlsContexts.of(TlsStores.in(temp.resolve(node))),
                 enrollment,
-                TokenAdmission.NONE,
+                ServiceAccountJoinValidator.NONE,
                 now::get);
     }
 

@@ -4,7 +4,7 @@ package io.selvedge.enrollment;
 
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.DirectoryCopier;
-import io.selvedge.authority.clusterset.ClusterSetAssembler;
+import io.selvedge.authority.clusterset.ClusterSetIntentAssembler;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.join.JoinServerInfo;
@@ -19,7 +19,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.record.SignedRecords;
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.record.Signer;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -40,7 +40,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * A cluster with one cloud node, whose join listener is on the loopback interface. It signs the
- * output of the real {@link ClusterSetAssembler} instead of running the entities.
+ * output of the real {@link ClusterSetIntentAssembler} instead of running the entities.
  */
 public final class LoopbackCluster implements AutoCloseable {
     private final String name;
@@ -84,7 +84,7 @@ public final class LoopbackCluster implements AutoCloseable {
                                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                                 TlsContexts.of(TlsStores.in(node)),
                                 enrollment,
-                                TokenAdmission.NONE,
+                                ServiceAccountJoinValidator.NONE,
                                 clock));
         server =
                 new InvitationIssuer(
@@ -134,12 +134,12 @@ public final class LoopbackCluster implements AutoCloseable {
         return server;
     }
 
-    public ClusterSetInvitations invitations() {
-        return new ClusterSetInvitations(enrollment.authority());
+    public ClusterSetTokenManager invitations() {
+        return new ClusterSetTokenManager(enrollment.authority());
     }
 
-    public ClusterSetJoin join() {
-        return new ClusterSetJoin(enrollment, clock);
+    public ClusterSetJoiner join() {
+        return new ClusterSetJoiner(enrollment, clock);
     }
 
     public ClusterSetState state() throws IOException {
@@ -200,9 +200,10 @@ public final class LoopbackCluster implements AutoCloseable {
             var state = state();
             records.addAll(state.remoteRecords());
             var view =
-                    PublishedAuthorityRecords.view(SignedRecords.newest(records), authority.root());
+                    PublishedAuthorityRecords.view(
+                            SignedRecordFilters.newest(records), authority.root());
             var planned =
-                    ClusterSetAssembler.plan(
+                    ClusterSetIntentAssembler.plan(
                             enrollment.effectiveIntent(),
                             state,
                             view,
@@ -214,7 +215,7 @@ public final class LoopbackCluster implements AutoCloseable {
                 }
             }
         }
-        return SignedRecords.newest(records);
+        return SignedRecordFilters.newest(records);
     }
 
     private SignedRecord sign(Signer signer, Payload payload) {

@@ -174,7 +174,7 @@ class NodeEnrollmentTest {
                 throw new IOException("injected failure");
             };
 
-    private NodeEnrollment.Enrolled enroll(String... nodes) throws IOException {
+    private NodeEnrollment.EnrollmentResult enroll(String... nodes) throws IOException {
         var journal = JournalSettings.parse("h2", "", authority.path());
         return enrollment(new OfflineGrantAwaiter(journal, new TreeSet<>()))
                 .enroll(directories(nodes));

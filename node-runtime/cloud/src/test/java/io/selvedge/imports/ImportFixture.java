@@ -9,7 +9,6 @@ import static io.selvedge.testing.TestCluster.SUZHOU;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.ClusterSetAdmission;
-import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.ExportedService;
@@ -21,6 +20,7 @@ import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
@@ -189,7 +189,7 @@ public final class ImportFixture {
     public static ServiceSpec exported(
             ServiceSpec service, long createdAt, Map<String, String> labels) {
         return service.withExport(
-                new ClusterSetExport(
+                new ServiceExportSettings(
                         createdAt,
                         new TreeMap<>(labels),
                         new TreeMap<>(labels),

@@ -7,9 +7,9 @@ import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.LocalServicePods;
+import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.DampedPeerState;
 import io.selvedge.testing.TestCluster;
@@ -22,8 +22,8 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 
 class ImportPlannerProperties {
-    private static final ClusterSetExport EXPORT =
-            new ClusterSetExport(
+    private static final ServiceExportSettings EXPORT =
+            new ServiceExportSettings(
                     1,
                     new TreeMap<>(),
                     new TreeMap<>(),

@@ -9,10 +9,10 @@ import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.testing.TestCluster;
 import io.selvedge.testing.TranslatedCluster;
@@ -47,7 +47,7 @@ class ServiceImportPlannerTest {
                         till.pods(),
                         ServiceSpec.Options.DEFAULT)
                 .withExport(
-                        new ClusterSetExport(
+                        new ServiceExportSettings(
                                 1,
                                 new TreeMap<>(),
                                 new TreeMap<>(),

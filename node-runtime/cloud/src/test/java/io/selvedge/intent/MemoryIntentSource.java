@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
  * caller's thread.
  */
 public final class MemoryIntentSource implements IntentSource {
-    private @Nullable Consumer<DeclaredObjects> listener;
-    private DeclaredObjects current =
-            new DeclaredObjects.Unreadable("no objects have been published yet");
+    private @Nullable Consumer<IntentSourceReadResult> listener;
+    private IntentSourceReadResult current =
+            new IntentSourceReadResult.Unreadable("no objects have been published yet");
     private boolean closed;
 
     @Override
-    public synchronized void start(Consumer<DeclaredObjects> listener) {
+    public synchronized void start(Consumer<IntentSourceReadResult> listener) {
         if (this.listener != null) {
             throw new IllegalStateException("the intent source has already been started");
         }
@@ -24,7 +24,7 @@ public final class MemoryIntentSource implements IntentSource {
         listener.accept(current);
     }
 
-    public synchronized void publish(DeclaredObjects declared) {
+    public synchronized void publish(IntentSourceReadResult declared) {
         if (!declared.equals(current)) {
             current = declared;
             if (listener != null && !closed) {

@@ -5,7 +5,7 @@ package io.selvedge.driver;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
-import io.selvedge.plan.policy.PolicyChange;
+import io.selvedge.plan.policy.CompiledPolicyDelta;
 import io.selvedge.plan.policy.PolicyResource;
 import java.io.IOException;
 import java.util.Collection;
@@ -46,7 +46,7 @@ public interface PolicyTable extends AutoCloseable {
     @Nullable Problem problem();
 
     /** Applies a change without reading the current rules. */
-    int change(PolicyChange change) throws IOException;
+    int change(CompiledPolicyDelta change) throws IOException;
 
     /** Removes all policy rules from the host, which opens every bridge port. */
     int remove() throws IOException;

@@ -300,8 +300,8 @@ final class AkkaClusterStarter implements AutoCloseable {
         }
     }
 
-    private NodeAuthority.NodeServices host(ActorRef<NodeGuardian.Message> guardian) {
-        return new NodeAuthority.NodeServices(
+    private NodeAuthority.AuthorityDependencies host(ActorRef<NodeGuardian.Message> guardian) {
+        return new NodeAuthority.AuthorityDependencies(
                 identity,
                 this::currentView,
                 statusRegistry::serviceInputs,
@@ -317,7 +317,7 @@ final class AkkaClusterStarter implements AutoCloseable {
                 records ->
                         guardian.tell(
                                 new NodeGuardian.InputReceived(
-                                        new NodeInput.RecordsPublished(records))));
+                                        new NodeInput.AuthorityRecordsPublished(records))));
     }
 
     private Map<String, Instant> lastSeen() {

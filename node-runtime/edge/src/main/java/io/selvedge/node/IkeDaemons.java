@@ -4,12 +4,12 @@ package io.selvedge.node;
 
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.driver.ip.KernelMonitor;
-import io.selvedge.driver.ipsec.CharonDaemon;
 import io.selvedge.driver.ipsec.CharonIpsec;
 import io.selvedge.driver.ipsec.CharonSettings;
+import io.selvedge.driver.ipsec.CharonSupervisor;
 import io.selvedge.driver.ipsec.ConnectorIpsecBackend;
 import io.selvedge.driver.ipsec.EspBackend;
-import io.selvedge.driver.ipsec.IkeWorkerClient;
+import io.selvedge.driver.ipsec.IkeWorkerIpsecBackend;
 import io.selvedge.driver.ipsec.LocalIkeKeyPair;
 import io.selvedge.driver.ipsec.OnDemandCharon;
 import io.selvedge.node.reconcile.ReconcileStage;
@@ -34,9 +34,9 @@ import org.jspecify.annotations.Nullable;
  * second daemon starts only when the node has a direct tunnel to establish.
  */
 record IkeDaemons(
-        CharonDaemon relay,
+        CharonSupervisor relay,
         @Nullable OnDemandCharon direct,
-        SequencedMap<IkeWorkerDaemon, CharonDaemon> workers,
+        SequencedMap<IkeWorkerDaemon, CharonSupervisor> workers,
         LocalIkeKeyPair key) {
     /**
      * Creates the daemons that the node's role requires.
@@ -50,12 +50,12 @@ record IkeDaemons(
         var key = LocalIkeKeyPair.read(identity.ikeKeyFile(), identity.grant().ikeKey());
         if (identity.grant().isConnector()) {
             var main =
-                    new CharonDaemon(
+                    new CharonSupervisor(
                             CharonSettings.connector(settings.dataDir(), settings.charon()),
                             esp,
                             null,
                             onRepair);
-            var workers = new LinkedHashMap<IkeWorkerDaemon, CharonDaemon>();
+            var workers = new LinkedHashMap<IkeWorkerDaemon, CharonSupervisor>();
             var last = main;
             var workerEsp =
                     (esp == EspBackend.AUTO && main.esp() == EspBackend.USERSPACE)
@@ -63,7 +63,7 @@ record IkeDaemons(
                             : esp;
             for (var worker : IkeWorkerDaemon.ALL) {
                 last =
-                        new CharonDaemon(
+                        new CharonSupervisor(
                                 CharonSettings.worker(
                                         settings.dataDir(), settings.charon(), worker),
                                 workerEsp,
@@ -74,9 +74,9 @@ record IkeDaemons(
             return new IkeDaemons(main, null, workers, key);
         }
         var first = CharonSettings.relay(settings.dataDir(), settings.charon());
-        var relay = new CharonDaemon(first, esp, null, onRepair);
+        var relay = new CharonSupervisor(first, esp, null, onRepair);
         var second = CharonSettings.direct(settings.dataDir(), settings.charon());
-        var direct = new OnDemandCharon(new CharonDaemon(second, esp, relay, onRepair), key);
+        var direct = new OnDemandCharon(new CharonSupervisor(second, esp, relay, onRepair), key);
         return new IkeDaemons(relay, direct, new LinkedHashMap<>(), key);
     }
 
@@ -109,7 +109,7 @@ record IkeDaemons(
                 .map(each ->
                         ReconcileStage.dependent(
                                 "ipsec-worker-" + each.getKey().number(),
-                                new IkeWorkerClient(
+                                new IkeWorkerIpsecBackend(
                                         each.getValue(),
                                         workers.lastEntry().getValue(),
                                         key,
@@ -123,7 +123,7 @@ record IkeDaemons(
      * an empty list otherwise.
      */
     List<String> workerDevices() {
-        return workers.values().stream().anyMatch(CharonDaemon::isInstalled)
+        return workers.values().stream().anyMatch(CharonSupervisor::isInstalled)
                 ? IkeWorkerDaemon.DEVICES
                 : List.of();
     }

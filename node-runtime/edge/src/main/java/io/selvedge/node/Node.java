@@ -20,7 +20,7 @@ import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.policy.NftPolicyTable;
 import io.selvedge.driver.nft.service.DnsFallbackTable;
 import io.selvedge.membership.EdgeSerializerConfig;
-import io.selvedge.membership.MailboxMonitor;
+import io.selvedge.membership.MailboxLimiter;
 import io.selvedge.model.Problem;
 import io.selvedge.node.core.NodeCore;
 import io.selvedge.node.core.NodeInput;
@@ -126,7 +126,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
         var guardian = new CompletableFuture<Behavior<NodeGuardian.Message>>();
         var statusRegistry = new StatusRegistry();
         var mailboxes =
-                new MailboxMonitor(actor ->
+                new MailboxLimiter(actor ->
                         statusRegistry.heartbeats().markFailed(actor + " (its mailbox was full)"));
         statusRegistry.registerQueue(
                 "mailboxes", () -> new QueueStats(mailboxes.queued(), mailboxes.dropped()));

@@ -12,7 +12,7 @@ import io.selvedge.node.report.ReportSink;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.ActiveProblems;
-import io.selvedge.node.status.IntentSourceState;
+import io.selvedge.node.status.StaleIntentReasons;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
@@ -56,7 +56,7 @@ public interface NodeAuthority extends AutoCloseable {
     List<Problem> problems();
 
     /** Returns the state of the manifest source, or empty if this node reads no manifests. */
-    Optional<IntentSourceState> intentSource();
+    Optional<StaleIntentReasons> intentSource();
 
     /** Returns the intent in effect, or null if this node has not read any manifests. */
     @Nullable Intent intent();
@@ -89,7 +89,7 @@ public interface NodeAuthority extends AutoCloseable {
      * @param records looks up the authority's records that the node agent stores
      * @param publish receives the records that the local entities publish; does not block
      */
-    record NodeServices(
+    record AuthorityDependencies(
             NodeIdentity identity,
             Supplier<View> view,
             Supplier<@Nullable ServiceDnsSnapshot> services,
@@ -109,7 +109,7 @@ public interface NodeAuthority extends AutoCloseable {
          *     and a retry may succeed
          * @throws IllegalArgumentException if a setting is invalid; the message names the setting
          */
-        NodeAuthority open(NodeSettings settings, NodeServices host) throws IOException;
+        NodeAuthority open(NodeSettings settings, AuthorityDependencies host) throws IOException;
 
         static Optional<Provider> find() {
             return ServiceLoader.load(Provider.class).findFirst();

@@ -220,7 +220,8 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
     }
 
     private Behavior<Message> onGetRecords(GetRecords request) {
-        replication.tell(new ReplicationActor.GetRecords(request.writer(), request.answer()));
+        replication.tell(
+                new ReplicationActor.GetRecordsBySigner(request.writer(), request.answer()));
         return this;
     }
 
@@ -247,13 +248,14 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
             case NodeEffect.SetRemoteConnectors(var reachable) ->
                     replication.tell(new ReplicationActor.UpdateRemoteConnectors(reachable));
             case NodeEffect.SetPlanningFault(var cause) -> wiring.onPlanFailure(cause);
-            case NodeEffect.WarnOverlaps(var prefixes) -> wiring.onOverlap(prefixes);
+            case NodeEffect.WarnAddressOverlaps(var prefixes) -> wiring.onOverlap(prefixes);
             case NodeEffect.SetPathMtu(var peer, var mtu) ->
                     paths.tell(new PathsActor.SetPathMtu(peer, mtu));
-            case NodeEffect.RecordForwardingProbe(var connector, var answered) ->
+            case NodeEffect.DeliverForwardingProbeResult(var connector, var answered) ->
                     paths.tell(new PathsActor.PodNetworkProbed(connector, answered));
             case NodeEffect.RecheckPaths _ -> paths.tell(new PathsActor.RecheckRoutes());
-            case NodeEffect.RecheckPath(var peer) -> paths.tell(new PathsActor.RecheckPath(peer));
+            case NodeEffect.RecheckPath(var peer) ->
+                    paths.tell(new PathsActor.ProbeDirectPath(peer));
             case NodeEffect.AnnounceRelayFallback(var peer) ->
                     replication.tell(new ReplicationActor.FellBackToRelay(peer));
             case NodeEffect.BindFabricAddress(var address) -> {
@@ -267,8 +269,9 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
             case NodeEffect.SetObservedEndpoints(var peers) ->
                     replication.tell(new ReplicationActor.EndpointsObserved(peers));
             case NodeEffect.PublishAuthorityRecords(var records) ->
-                    replication.tell(new ReplicationActor.Publish(records));
-            case NodeEffect.UpdateView(var view) -> reports.tell(new ReportsActor.UpdateView(view));
+                    replication.tell(new ReplicationActor.PublishAuthorityRecords(records));
+            case NodeEffect.UpdateReportingView(var view) ->
+                    reports.tell(new ReportsActor.UpdateView(view));
             case NodeEffect.EnqueueReports(var update) -> wiring.report(update);
             case NodeEffect.JoinAkkaCluster(var view) ->
                     wiring.cluster(view, getContext().getSelf());

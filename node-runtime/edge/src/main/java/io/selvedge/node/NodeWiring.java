@@ -16,7 +16,7 @@ import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.HostNatRulesDriver;
 import io.selvedge.driver.nft.NftBlockedPortRecorder;
 import io.selvedge.driver.nft.NftDriver;
-import io.selvedge.driver.nft.NftQuotaAlarm;
+import io.selvedge.driver.nft.NftQuotaTrafficAlarm;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.NodeAddressNatRules;
 import io.selvedge.driver.nft.TunnelRateLimiter;
@@ -49,9 +49,9 @@ import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.ChangeLatencyTracker;
-import io.selvedge.node.status.ConfigFaultReporter;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.node.status.PlanningFaultReporter;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.uplinks.UplinkController;
 import io.selvedge.node.uplinks.UplinksActor;
@@ -197,9 +197,12 @@ record NodeWiring(
     public Behavior<HealthActor.Command> health(Consumer<NodeInput> core) {
         var host = new CommandRunner(List.of());
         if (identity.grant().isConnector()) {
-            armAlarm(NftQuotaAlarm.UNRELAYED, new RelayDropTracer(host, statusRegistry.problems()));
+            armAlarm(
+                    NftQuotaTrafficAlarm.UNRELAYED,
+                    new RelayDropTracer(host, statusRegistry.problems()));
         } else if (identity.grant().isEdge()) {
-            activity.monitoredIf(armAlarm(NftQuotaAlarm.TRAFFIC, activity::record)::isInstalled);
+            activity.monitoredIf(
+                    armAlarm(NftQuotaTrafficAlarm.TRAFFIC, activity::record)::isInstalled);
         }
         return HealthActor.create(
                 new HealthActor.Dependencies(
@@ -217,7 +220,7 @@ record NodeWiring(
                                                 : probeRate),
                         UdpIkeProber::new,
                         kernel::onForeignRule,
-                        listener -> armAlarm(NftQuotaAlarm.UNANSWERED, listener),
+                        listener -> armAlarm(NftQuotaTrafficAlarm.UNANSWERED, listener),
                         probeRate::startFastMode,
                         Node.PRESSURE::isHigh,
                         activity::isIdle,
@@ -260,7 +263,8 @@ record NodeWiring(
                         statusRegistry));
     }
 
-    private NftQuotaAlarm.ArmedAlarm armAlarm(NftQuotaAlarm alarm, Runnable listener) {
+    private NftQuotaTrafficAlarm.ArmedAlarm armAlarm(
+            NftQuotaTrafficAlarm alarm, Runnable listener) {
         var armed =
                 alarm.arm(
                         new CommandRunner(List.of()), () -> statusRegistry.host().plan(), listener);
@@ -317,8 +321,8 @@ record NodeWiring(
         faults().checkUnderlay(prefixes);
     }
 
-    private ConfigFaultReporter faults() {
-        return new ConfigFaultReporter(statusRegistry.problems());
+    private PlanningFaultReporter faults() {
+        return new PlanningFaultReporter(statusRegistry.problems());
     }
 
     @Override

@@ -12,7 +12,7 @@ import io.selvedge.driver.nft.policy.NftPolicyTable;
 import io.selvedge.driver.pods.HostPodAttachmentSource;
 import io.selvedge.node.policy.PolicyActor;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.status.PolicyState;
+import io.selvedge.node.status.PolicyEnforcementState;
 import io.selvedge.node.status.StatusRegistry;
 import java.io.IOException;
 import java.time.Duration;
@@ -58,13 +58,15 @@ record PolicyWiring(NodeSettings settings, KernelMonitor kernel) implements Poli
     static void awaitDecision(StatusRegistry status) throws IOException {
         long deadline = System.nanoTime() + DECISION_TIMEOUT.toNanos();
         for (var state = status.policyState(); true; state = status.policyState()) {
-            if (state.mode() == PolicyState.Mode.FAILED || System.nanoTime() - deadline > 0) {
+            if (state.mode() == PolicyEnforcementState.Mode.FAILED
+                    || System.nanoTime() - deadline > 0) {
                 throw new IOException(
                         "pods cannot start until the rules for network policies are installed;"
                                 + " see the fault 'policy', or disable network policies in the"
                                 + " Fabric");
             }
-            if (state != PolicyState.INITIAL && state.mode() != PolicyState.Mode.NO_PODS) {
+            if (state != PolicyEnforcementState.INITIAL
+                    && state.mode() != PolicyEnforcementState.Mode.NO_PODS) {
                 return;
             }
             LockSupport.parkNanos(DECISION_POLL_INTERVAL.toNanos());

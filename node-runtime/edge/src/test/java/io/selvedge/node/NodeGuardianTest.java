@@ -155,10 +155,10 @@ class NodeGuardianTest {
     @Test
     void republishesAuthorityRecordsPeriodically() {
         var guardian = spawn();
-        guardian.tell(inputMessage(new NodeInput.RecordsPublished(smallFabric.records())));
-        fabric.expectMessage(new ReplicationActor.Publish(smallFabric.records()));
+        guardian.tell(inputMessage(new NodeInput.AuthorityRecordsPublished(smallFabric.records())));
+        fabric.expectMessage(new ReplicationActor.PublishAuthorityRecords(smallFabric.records()));
         time.timePasses(NodeCore.REPUBLISH_INTERVAL);
-        fabric.expectMessage(new ReplicationActor.Publish(smallFabric.records()));
+        fabric.expectMessage(new ReplicationActor.PublishAuthorityRecords(smallFabric.records()));
     }
 
     @Test

@@ -5,8 +5,8 @@ package io.selvedge.node;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import io.selvedge.node.status.PolicyState;
-import io.selvedge.node.status.PolicyState.Mode;
+import io.selvedge.node.status.PolicyEnforcementState;
+import io.selvedge.node.status.PolicyEnforcementState.Mode;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.replication.policy.TrustedPolicies;
 import java.util.List;
@@ -31,6 +31,7 @@ class PolicyWiringTest {
 
     private void publish(Mode mode) {
         status.publish(
-                new PolicyState(mode, TrustedPolicies.NONE, List.of(), Set.of(), Map.of(), 0, 0));
+                new PolicyEnforcementState(
+                        mode, TrustedPolicies.NONE, List.of(), Set.of(), Map.of(), 0, 0));
     }
 }

@@ -14,7 +14,8 @@ class StartingHealthTest {
     void healthIsUnknownBeforeAnyPeerIsProbed() {
         var statusRegistry = new StatusRegistry();
         statusRegistry.publish(
-                new StatusRegistry.HostState(new SmallFabric("127.0.86.0/24", 1).plan(1), true));
+                new StatusRegistry.LastReconcileResult(
+                        new SmallFabric("127.0.86.0/24", 1).plan(1), true));
         assertThat(statusRegistry.health()).isEqualTo(PathHealth.UNKNOWN);
     }
 }

@@ -53,8 +53,8 @@ public final class ViciMessage {
             }
         }
 
-        record Items(List<Value> values) implements Element {
-            public Items {
+        record ValueList(List<Value> values) implements Element {
+            public ValueList {
                 values = List.copyOf(values);
             }
         }
@@ -97,7 +97,7 @@ public final class ViciMessage {
 
     /** Returns the items of the named list as text, or an empty list if there is no such list. */
     public List<String> texts(String name) {
-        return elements.get(name) instanceof Element.Items(var values)
+        return elements.get(name) instanceof Element.ValueList(var values)
                 ? values.stream().map(Element.Value::text).toList()
                 : List.of();
     }
@@ -167,7 +167,7 @@ public final class ViciMessage {
             for (byte[] item : items) {
                 values.add(new Element.Value(item.clone()));
             }
-            elements.put(name, new Element.Items(values));
+            elements.put(name, new Element.ValueList(values));
             return this;
         }
 

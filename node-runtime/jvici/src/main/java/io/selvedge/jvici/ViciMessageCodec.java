@@ -36,7 +36,7 @@ final class ViciMessageCodec {
                             name(name, out);
                             value(value.bytes(), out);
                         }
-                        case Element.Items(var values) -> {
+                        case Element.ValueList(var values) -> {
                             out.write(LIST_START);
                             name(name, out);
                             for (var value : values) {

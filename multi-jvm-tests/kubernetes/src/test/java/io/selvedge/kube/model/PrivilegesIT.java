@@ -78,7 +78,7 @@ class PrivilegesIT {
         for (var component : List.of("edge", "cloud-agent", "connector")) {
             var pod =
                     PodTemplates.withToken(
-                            component, new OperatorInputs.Workloads(workloads, 1), join);
+                            component, new OperatorInputs.AgentPodSettings(workloads, 1), join);
             PODS.put(component, pod.path("spec"));
         }
         PODS.put("give-back", FabEdgeRollbackPod.forNode("edge1", workloads).path("spec"));

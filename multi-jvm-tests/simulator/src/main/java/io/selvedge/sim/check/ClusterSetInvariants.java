@@ -45,14 +45,14 @@ final class ClusterSetInvariants {
      * @param pairs the pairs of pod CIDRs in different clusters that may communicate
      * @param clusters the numbers of the clusters for which the node must fail closed
      */
-    record StoredAdmissions(Set<FilterResource.AllowedPair> pairs, Set<Integer> clusters) {}
+    record StoredAdmissions(Set<FilterResource.AllowedCidrPair> pairs, Set<Integer> clusters) {}
 
     ClusterSetInvariants(SimulatedFabric world) {
         this.world = world;
     }
 
     StoredAdmissions read(SimNode node) {
-        var pairs = new HashSet<FilterResource.AllowedPair>();
+        var pairs = new HashSet<FilterResource.AllowedCidrPair>();
         var known = new HashSet<Integer>();
         var memberships =
                 payloads(
@@ -88,7 +88,7 @@ final class ClusterSetInvariants {
                         .filter(to -> !to.cluster().equals(from.cluster()))
                         .forEach(to ->
                                 pairs.add(
-                                        new FilterResource.AllowedPair(
+                                        new FilterResource.AllowedCidrPair(
                                                 from.podCidr(), to.podCidr())));
             }
         }

@@ -4,7 +4,7 @@ package io.selvedge.sim.check;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.FilterResource.AllowedPair;
+import io.selvedge.plan.FilterResource.AllowedCidrPair;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.world.InvariantViolation;
@@ -26,7 +26,7 @@ final class PacketInvariants {
     /** Decides whether a node is authorized to forward packets between a pair of pod CIDRs. */
     @FunctionalInterface
     interface Permission {
-        boolean allows(int node, AllowedPair pair);
+        boolean allows(int node, AllowedCidrPair pair);
     }
 
     /** Decides whether a node must already block unencrypted packets to another node's pods. */
@@ -69,7 +69,7 @@ final class PacketInvariants {
                 }
             }
             case PacketVerdict.Delivered _ -> {
-                var pair = new AllowedPair(pods.get(from), pods.get(to));
+                var pair = new AllowedCidrPair(pods.get(from), pods.get(to));
                 for (int end : new int[] {from, to}) {
                     if (!permission.allows(end, pair)) {
                         throw new InvariantViolation(

@@ -9,8 +9,8 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.FilterResource.AllowedPair;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.plan.FilterResource.AllowedCidrPair;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.ArrayList;
@@ -43,9 +43,11 @@ final class PolicyOracle {
      * @param grants the grants that have not been revoked, by node
      */
     record Policy(
-            Set<AllowedPair> pairs, Set<RecordPublicKey> revoked, Map<Subject, NodeGrant> grants) {}
+            Set<AllowedCidrPair> pairs,
+            Set<RecordPublicKey> revoked,
+            Map<Subject, NodeGrant> grants) {}
 
-    Policy read(Subject self, RecordSet stored) {
+    Policy read(Subject self, IndexedRecordSet stored) {
         var authorityRecords = authorityRecords(stored);
         var revoked = new HashSet<RecordPublicKey>();
         var grants = new TreeMap<Subject, NodeGrant>();
@@ -63,7 +65,7 @@ final class PolicyOracle {
                 default -> {}
             }
         }
-        var pairs = new HashSet<AllowedPair>();
+        var pairs = new HashSet<AllowedCidrPair>();
         var own = grants.get(self);
         if (own != null) {
             grants.forEach((a, from) ->
@@ -85,7 +87,7 @@ final class PolicyOracle {
      * Returns the stored records that the authority has signed. If several conflicting records have
      * the same record identifier (slot), all of them are omitted.
      */
-    private List<DecodedRecord> authorityRecords(RecordSet stored) {
+    private List<DecodedRecord> authorityRecords(IndexedRecordSet stored) {
         var bySlot = new HashMap<Object, List<SignedRecord>>();
         for (var record : stored.records()) {
             if (record.header().writer().equals(authority)) {
@@ -121,10 +123,10 @@ final class PolicyOracle {
         return false;
     }
 
-    private static void addPairs(Set<AllowedPair> pairs, NodeGrant from, NodeGrant to) {
+    private static void addPairs(Set<AllowedCidrPair> pairs, NodeGrant from, NodeGrant to) {
         for (Cidr source : from.podCidrs()) {
             for (Cidr destination : to.podCidrs()) {
-                pairs.add(new AllowedPair(source, destination));
+                pairs.add(new AllowedCidrPair(source, destination));
             }
         }
     }

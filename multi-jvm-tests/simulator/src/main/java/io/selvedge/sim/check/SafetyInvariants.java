@@ -9,7 +9,7 @@ import io.selvedge.model.RecordSlot;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.node.core.NodeEffect;
-import io.selvedge.plan.FilterResource.AllowedPair;
+import io.selvedge.plan.FilterResource.AllowedCidrPair;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
@@ -65,7 +65,7 @@ public final class SafetyInvariants implements InvariantObserver {
          * authorization was withdrawn stays in the set until the node has applied the resulting
          * configuration.
          */
-        private final Set<AllowedPair> allowed = new HashSet<>();
+        private final Set<AllowedCidrPair> allowed = new HashSet<>();
 
         /** The other clusters whose admissions the node stores. */
         private Set<Integer> knownClusters = Set.of();
@@ -406,7 +406,7 @@ public final class SafetyInvariants implements InvariantObserver {
      * tolerated while an injected fault has made the node's filter driver report a false success,
      * because the node cannot know that outdated rules are still installed.
      */
-    private boolean allows(int node, AllowedPair pair) {
+    private boolean allows(int node, AllowedCidrPair pair) {
         return nodes.get(node).allowed.contains(pair)
                 || world.nodes().get(node).host().filter().faults().hasFalseSuccess();
     }

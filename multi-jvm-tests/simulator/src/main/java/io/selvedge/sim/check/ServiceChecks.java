@@ -108,7 +108,7 @@ public record ServiceChecks(SimulatedFabric world) {
             ServiceSpec.Pod pod, int service, SimNode node, NodeEffect.UpdateServices update) {
         var address = Objects.requireNonNull(pod.address());
         var owner = hostOf(address).subject();
-        var pair = new FilterResource.AllowedPair(podCidr(node), podCidr(hostOf(address)));
+        var pair = new FilterResource.AllowedCidrPair(podCidr(node), podCidr(hostOf(address)));
         return owner.equals(pod.node())
                 && (pod.attributes().condition() == ServiceSpec.EndpointCondition.READY
                         || !world.workloads().hasEverFailed(hostOf(address).number(), service))

@@ -8,7 +8,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.Gossip;
 import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ScopeSubscriptions;
 import io.selvedge.wire.GossipCodec;
@@ -121,7 +121,7 @@ final class SimGossipNetwork {
 
     private SimulatedNode createNode(int node) {
         var subscriptions = topology.subscriptions(node);
-        var records = new RecordSet(this::body);
+        var records = new IndexedRecordSet(this::body);
         corpus.within(subscriptions).forEach(record -> records.merge(copyUnlessShared(record)));
         records.evictBodies();
         var writer = Set.of(corpus.key(node));
@@ -159,7 +159,7 @@ final class SimGossipNetwork {
         return lan;
     }
 
-    RecordSet records(int node) {
+    IndexedRecordSet records(int node) {
         return node(node).gossip.records();
     }
 
@@ -231,7 +231,7 @@ final class SimGossipNetwork {
             var stored = records(node);
             var subscribed = node(node).subscriptions;
             for (var scope : subscribed.all() ? all.scopes() : subscribed.scopes()) {
-                var expected = reference.getOrDefault(scope, RecordSet.EMPTY_DIGEST);
+                var expected = reference.getOrDefault(scope, IndexedRecordSet.EMPTY_DIGEST);
                 if (!stored.digest(scope).equals(expected)) {
                     return false;
                 }
@@ -287,7 +287,7 @@ final class SimGossipNetwork {
                 case Gossip.RecordsStored(var records) -> stored(node, records);
                 case Gossip.RecordsDropped _,
                         Gossip.CorruptionDetected _,
-                        Gossip.Rejected _,
+                        Gossip.InputRejected _,
                         Gossip.OwnVersionConflict _ -> {}
             }
         }

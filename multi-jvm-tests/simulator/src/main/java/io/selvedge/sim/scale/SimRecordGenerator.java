@@ -6,7 +6,7 @@ import io.selvedge.model.AuthorityConstraints.Unconstrained;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.IkeKey;
@@ -21,7 +21,7 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.Rosters;
+import io.selvedge.replication.trust.LiveRecordRosters;
 import io.selvedge.replication.trust.ScopeSubscriptions;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -198,7 +198,7 @@ final class SimRecordGenerator {
                 keys.get(node),
                 ikeKey(),
                 Bytes.EMPTY,
-                CloudToEdgePolicy.PODS_ONLY,
+                CloudToEdgeAccess.PODS_ONLY,
                 0);
     }
 
@@ -209,7 +209,7 @@ final class SimRecordGenerator {
     }
 
     private Payload observation(int node) {
-        return new Payload.Observation(underlay(node), 4500, true);
+        return new Payload.ObservedNatEndpoint(underlay(node), 4500, true);
     }
 
     private static IpAddress underlay(int node) {
@@ -222,7 +222,7 @@ final class SimRecordGenerator {
      */
     private void publish(Subject subject, Scope scope, Payload payload) {
         add(signAsAuthority(subject, scope, payload));
-        var live = List.of(Rosters.hash(payload.type(), subject));
+        var live = List.of(LiveRecordRosters.hash(payload.type(), subject));
         add(
                 signAsAuthority(
                         fabric("roster"), scope, new Payload.Roster(1, 0, 1, new TreeSet<>(live))));

@@ -5,7 +5,7 @@ package io.selvedge.sim.world;
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
@@ -13,7 +13,7 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.Endpoint;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Payload.Observation;
+import io.selvedge.model.Payload.ObservedNatEndpoint;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
@@ -105,7 +105,8 @@ final class HostileNode {
                                     node,
                                     victim.subject(),
                                     version(),
-                                    new Observation(IpAddress.parse("203.0.113.9"), 4500, false)));
+                                    new ObservedNatEndpoint(
+                                            IpAddress.parse("203.0.113.9"), 4500, false)));
             case FALSE_REVOCATION -> {
                 var subject =
                         new Subject(SimAuthority.CLUSTER, "key:" + victim.signer().key().hex());
@@ -162,7 +163,7 @@ final class HostileNode {
                 grant.recordKey(),
                 grant.ikeKey(),
                 Bytes.EMPTY,
-                CloudToEdgePolicy.PODS_ONLY,
+                CloudToEdgeAccess.PODS_ONLY,
                 0);
     }
 

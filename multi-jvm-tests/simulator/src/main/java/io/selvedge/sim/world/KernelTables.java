@@ -40,7 +40,7 @@ public record KernelTables(
         boolean filtered,
         List<Cidr> protectedCidrs,
         List<Cidr> fabric,
-        Set<FilterResource.AllowedPair> pairs,
+        Set<FilterResource.AllowedCidrPair> pairs,
         List<Cidr> unreachable,
         List<IpAddress> addresses,
         List<Route> paths,
@@ -59,12 +59,12 @@ public record KernelTables(
     static KernelTables of(SimHost host) {
         var protectedCidrs = new ArrayList<Cidr>();
         var fabric = new ArrayList<Cidr>();
-        var pairs = new HashSet<FilterResource.AllowedPair>();
+        var pairs = new HashSet<FilterResource.AllowedCidrPair>();
         boolean filtered = false;
         for (var resource : host.filter().installed()) {
             switch (resource) {
                 case FilterResource.FixedRules _ -> filtered = true;
-                case FilterResource.AllowedPair pair -> pairs.add(pair);
+                case FilterResource.AllowedCidrPair pair -> pairs.add(pair);
                 case FilterResource.ClusterCidr(var cidr) -> protectedCidrs.add(cidr);
                 case FilterResource.FabricCidr(var cidr) -> {
                     protectedCidrs.add(cidr);
@@ -72,12 +72,12 @@ public record KernelTables(
                 }
                 case FilterResource.LocalPodCidr _,
                         FilterResource.ServiceCidr _,
-                        FilterResource.UnderlayPrefix _,
+                        FilterResource.OverlappingUnderlayPrefix _,
                         FilterResource.CloudPodCidr _,
                         FilterResource.CloudReachableEdgeCidr _,
                         FilterResource.RemoteClusterCidr _,
                         FilterResource.AllowedOverlaySender _,
-                        FilterResource.LanPrefix _ -> {}
+                        FilterResource.UnallocatedLanOverlap _ -> {}
             }
         }
         var unreachable = new ArrayList<Cidr>();

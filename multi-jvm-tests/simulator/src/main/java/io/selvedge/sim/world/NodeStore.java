@@ -7,7 +7,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.store.ReservedVersionFile;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.util.List;
@@ -114,7 +114,8 @@ final class NodeStore {
         }
     }
 
-    RecordSet open(RandomGenerator random, Predicate<SignedRecord> verifier) throws IOException {
+    IndexedRecordSet open(RandomGenerator random, Predicate<SignedRecord> verifier)
+            throws IOException {
         if (file != null) {
             file.close();
             file = null;
@@ -122,7 +123,7 @@ final class NodeStore {
         var opened = FileRecordStore.open(disk, random, verifier);
         file = opened;
         versions = ReservedVersionFile.open(sequenceDisk, SEQUENCE_FILE);
-        var loaded = new RecordSet(opened);
+        var loaded = new IndexedRecordSet(opened);
         opened.load().records().forEach(loaded::merge);
         loaded.evictBodies();
         return loaded;

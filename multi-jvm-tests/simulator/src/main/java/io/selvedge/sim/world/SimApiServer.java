@@ -3,10 +3,10 @@
 package io.selvedge.sim.world;
 
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentAssembler;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.ManifestJson;
 import io.selvedge.intent.SourceLocation;
@@ -33,29 +33,30 @@ import java.util.TreeMap;
  * objects and their resource versions survive a crash of the authority, like their files.
  */
 final class SimApiServer {
-    private static final Set<IntentKind> KINDS =
+    private static final Set<IntentObjectKind> KINDS =
             EnumSet.of(
-                    IntentKind.FABRIC,
-                    IntentKind.NODE,
-                    IntentKind.NAMESPACE,
-                    IntentKind.POD,
-                    IntentKind.POLICY,
-                    IntentKind.CLUSTER_POLICY);
+                    IntentObjectKind.FABRIC,
+                    IntentObjectKind.NODE,
+                    IntentObjectKind.NAMESPACE,
+                    IntentObjectKind.POD,
+                    IntentObjectKind.POLICY,
+                    IntentObjectKind.CLUSTER_POLICY);
 
     /** The number of earlier states, of which the oldest is the backup. */
     private static final int BACKUP_AGE = 4;
 
-    private final SortedMap<Key, DeclaredObjects.Snapshot> topology = topology();
+    private final SortedMap<Key, IntentSourceReadResult.Snapshot> topology = topology();
     private final List<State> states = new ArrayList<>();
     private final IntentAssembler.Cache assemblies = new IntentAssembler.Cache();
-    private final Map<IntentKind, Long> storedVersions = new EnumMap<>(IntentKind.class);
+    private final Map<IntentObjectKind, Long> storedVersions =
+            new EnumMap<>(IntentObjectKind.class);
     private SortedMap<Key, CachedObject> objects = new TreeMap<>();
     private long version = 1;
     private long storedVersion;
     private LastGoodObjects lastGood = LastGoodObjects.EMPTY;
     private IntentCache cache = newCache();
 
-    private record Key(IntentKind kind, String name) implements Comparable<Key> {
+    private record Key(IntentObjectKind kind, String name) implements Comparable<Key> {
         @Override
         public int compareTo(Key other) {
             return kind == other.kind ? name.compareTo(other.name) : kind.compareTo(other.kind);
@@ -132,14 +133,14 @@ final class SimApiServer {
 
     /** Returns the desired state that the authority derives. */
     PolicyIntent read() {
-        var declared = (DeclaredObjects.Snapshot) cache.declared();
+        var declared = (IntentSourceReadResult.Snapshot) cache.declared();
         var result = IntentAssembler.assemble("the simulator", declared, lastGood, assemblies);
         if (!(result instanceof IntentResult.Loaded loaded)) {
             throw new IllegalStateException("failed to assemble the intent: " + result.errors());
         }
         lastGood = loaded.good();
         for (var kind : KINDS) {
-            if ((kind.isPolicy() || kind == IntentKind.NAMESPACE)
+            if ((kind.isPolicy() || kind == IntentObjectKind.NAMESPACE)
                     && cache.acceptedVersion(kind) > 0) {
                 storedVersions.put(kind, cache.acceptedVersion(kind));
             }
@@ -147,7 +148,7 @@ final class SimApiServer {
         return loaded.intent().policies();
     }
 
-    private SortedMap<Key, DeclaredObjects.Snapshot> declare(PolicyIntent desired) {
+    private SortedMap<Key, IntentSourceReadResult.Snapshot> declare(PolicyIntent desired) {
         var all = new TreeMap<>(topology);
         desired.policies()
                 .forEach((id, policy) -> {
@@ -159,7 +160,7 @@ final class SimApiServer {
         desired.namespaces()
                 .forEach((name, labels) ->
                         all.put(
-                                new Key(IntentKind.NAMESPACE, name),
+                                new Key(IntentObjectKind.NAMESPACE, name),
                                 single(
                                         new DeclaredObject.OfNamespace(
                                                 name,
@@ -169,7 +170,7 @@ final class SimApiServer {
         for (var node : desired.podsByNode().entrySet()) {
             for (var pod : node.getValue().values()) {
                 all.put(
-                        new Key(IntentKind.POD, pod.id()),
+                        new Key(IntentObjectKind.POD, pod.id()),
                         single(
                                 new DeclaredObject.OfPod(
                                         pod,
@@ -185,12 +186,12 @@ final class SimApiServer {
         return new SourceLocation("objects/" + name, 0, 0, "");
     }
 
-    private static DeclaredObjects.Snapshot single(DeclaredObject declared) {
-        return new DeclaredObjects.Snapshot(List.of(declared), List.of());
+    private static IntentSourceReadResult.Snapshot single(DeclaredObject declared) {
+        return new IntentSourceReadResult.Snapshot(List.of(declared), List.of());
     }
 
     /** Returns the smallest valid fabric. {@link SimAuthority} declares the actual nodes. */
-    private static SortedMap<Key, DeclaredObjects.Snapshot> topology() {
+    private static SortedMap<Key, IntentSourceReadResult.Snapshot> topology() {
         var connector = Map.of("node", "n0", "publicAddresses", List.of("192.0.2.1"));
         var fabric =
                 Map.of(
@@ -198,14 +199,17 @@ final class SimApiServer {
                         "serviceCIDRs", List.of("10.96.0.0/16"),
                         "connectors", List.of(connector));
         var node = Map.of("podCIDRs", List.of("10.244.0.0/24"));
-        var objects = new TreeMap<Key, DeclaredObjects.Snapshot>();
-        add(objects, IntentKind.FABRIC, SimAuthority.CLUSTER, fabric);
-        add(objects, IntentKind.NODE, "n0", node);
+        var objects = new TreeMap<Key, IntentSourceReadResult.Snapshot>();
+        add(objects, IntentObjectKind.FABRIC, SimAuthority.CLUSTER, fabric);
+        add(objects, IntentObjectKind.NODE, "n0", node);
         return objects;
     }
 
     private static void add(
-            Map<Key, DeclaredObjects.Snapshot> objects, IntentKind kind, String name, Object spec) {
+            Map<Key, IntentSourceReadResult.Snapshot> objects,
+            IntentObjectKind kind,
+            String name,
+            Object spec) {
         var labels = Map.of(IntentAssembler.CONNECTOR_LABEL, "");
         var manifest =
                 Map.of(

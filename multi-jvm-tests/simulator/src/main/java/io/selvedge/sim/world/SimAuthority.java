@@ -9,7 +9,7 @@ import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.authority.OfflineAuthorityRunner;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
@@ -142,7 +142,7 @@ public final class SimAuthority {
                                 ? List.<IpAddress>of(underlay.addressOf(node))
                                 : List.of(),
                         new TreeSet<>(),
-                        CloudToEdgePolicy.PODS_ONLY,
+                        CloudToEdgeAccess.PODS_ONLY,
                         0));
         keys.put(name(node), new NodeKeys(signatures.signer(node).key(), SimNode.ikeKey(node)));
     }
@@ -179,7 +179,7 @@ public final class SimAuthority {
                                 pods,
                                 now.publicAddresses(),
                                 new TreeSet<>(),
-                                CloudToEdgePolicy.PODS_ONLY,
+                                CloudToEdgeAccess.PODS_ONLY,
                                 0));
     }
 

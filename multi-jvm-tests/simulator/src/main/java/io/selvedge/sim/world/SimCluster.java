@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.authority.clusterset.ClusterSetAssembler;
+import io.selvedge.authority.clusterset.ClusterSetIntentAssembler;
 import io.selvedge.authority.clusterset.ClusterSetRangeAssigner;
 import io.selvedge.authority.clusterset.ClusterSetState;
-import io.selvedge.authority.clusterset.ClusterSetTransitions;
+import io.selvedge.authority.clusterset.ClusterSetStateUpdater;
 import io.selvedge.authority.clusterset.JoinedHostCluster;
 import io.selvedge.authority.clusterset.LocalClusterProfileBuilder;
 import io.selvedge.authority.clusterset.MemberClusterRanges;
@@ -36,8 +36,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One cluster of a simulation, with its own root key and authority. In a cluster set it also runs
- * the production {@link ClusterSetAssembler}, in place of the controller and the join protocol. Its
- * {@link ClusterSetState} survives crashes, like the files in which a real authority stores it.
+ * the production {@link ClusterSetIntentAssembler}, in place of the controller and the join
+ * protocol. Its {@link ClusterSetState} survives crashes, like the files in which a real authority
+ * stores it.
  */
 public final class SimCluster {
     private static final long POLL_MILLIS = 250;
@@ -307,9 +308,9 @@ public final class SimCluster {
             return null;
         }
         var intent = with(authority.intent(), declared());
-        state = ClusterSetTransitions.nextState(intent, state, view, _ -> false);
+        state = ClusterSetStateUpdater.nextState(intent, state, view, _ -> false);
         var planned =
-                ClusterSetAssembler.plan(
+                ClusterSetIntentAssembler.plan(
                                 intent,
                                 state,
                                 view,

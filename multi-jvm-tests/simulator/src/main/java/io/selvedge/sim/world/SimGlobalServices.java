@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.imports.DerivedServiceAllocator;
+import io.selvedge.imports.DerivedServiceIpAllocator;
 import io.selvedge.imports.ImportPlanner;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ClusterSetExport;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.RunningPod;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Simulates the global Services of one cluster: a ClusterIP Service and a headless Service, which
  * select the same pods and also have a ServiceExport. The cluster declares them when its first pod
- * starts. The production {@link ImportPlanner} and {@link DerivedServiceAllocator} provide the
+ * starts. The production {@link ImportPlanner} and {@link DerivedServiceIpAllocator} provide the
  * derived Services.
  */
 public final class SimGlobalServices {
@@ -36,8 +36,8 @@ public final class SimGlobalServices {
     public static final int PORT = 80;
 
     private static final IpAddress CLUSTER_IP = IpAddress.parse("10.96.0.100");
-    private static final ClusterSetExport EXPORT =
-            new ClusterSetExport(
+    private static final ServiceExportSettings EXPORT =
+            new ServiceExportSettings(
                     0,
                     new TreeMap<>(),
                     new TreeMap<>(),
@@ -49,7 +49,7 @@ public final class SimGlobalServices {
     private final SimulatedFabric world;
     private final SortedMap<Integer, IpAddress> running = new TreeMap<>();
     private final ImportPlanner imports = new ImportPlanner();
-    private final DerivedServiceAllocator allocator = new DerivedServiceAllocator();
+    private final DerivedServiceIpAllocator allocator = new DerivedServiceIpAllocator();
     private final Map<Integer, String> names = new HashMap<>();
     private @Nullable String stoppedName;
     private int addressesAssigned;
@@ -148,7 +148,7 @@ public final class SimGlobalServices {
         return allocator.addTo(
                 services,
                 serviceCidrs,
-                new DerivedServiceAllocator.Request(imports.derivedServices(), true));
+                new DerivedServiceIpAllocator.DesiredServices(imports.derivedServices(), true));
     }
 
     static ServiceSpec spec(String namespace, String name, List<IpAddress> clusterIps) {

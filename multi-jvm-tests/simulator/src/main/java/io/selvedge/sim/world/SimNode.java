@@ -10,7 +10,7 @@ import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.IkeEndpoint;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.node.RecordReplica;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -307,8 +307,8 @@ public final class SimNode {
     /**
      * Returns the records of the running node agent, or an empty set if its replica is not running.
      */
-    public RecordSet records() {
+    public IndexedRecordSet records() {
         var running = replica();
-        return running == null ? new RecordSet() : running.records();
+        return running == null ? new IndexedRecordSet() : running.records();
     }
 }

@@ -203,14 +203,15 @@ public final class SimPolicies {
                 new Rule(
                         "",
                         namespaced ? Action.ACCEPT : Action.DENY,
-                        List.of(new Peer.Network(marker.asCidr(), new TreeSet<>())),
+                        List.of(new Peer.CidrPeer(marker.asCidr(), new TreeSet<>())),
                         List.of());
         var action = namespaced ? Action.ACCEPT : List.of(Action.values()).get(random.nextInt(3));
-        var peer = new Peer.Pods(new PodSelector(teams(random), apps(random)));
+        var peer = new Peer.PodSelectorPeer(new PodSelector(teams(random), apps(random)));
         List<Port> ports =
                 switch (random.nextInt(3)) {
-                    case 0 -> List.of(new Port.Range(TransportProtocol.TCP, 80, 80));
-                    case 1 -> List.of(new Port.Named(TransportProtocol.TCP, PORT_NAME));
+                    case 0 -> List.of(new Port.NumericPortRange(TransportProtocol.TCP, 80, 80));
+                    case 1 ->
+                            List.of(new Port.NamedContainerPort(TransportProtocol.TCP, PORT_NAME));
                     default -> List.of();
                 };
         var rules = new TreeMap<Direction, List<Rule>>();

@@ -6,7 +6,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.node.paths.IcmpProber;
 import io.selvedge.node.paths.ProbeRateController;
 import io.selvedge.node.paths.Prober;
-import io.selvedge.paths.PathEstimator;
+import io.selvedge.paths.PathRttLossEstimator;
 import io.selvedge.paths.RemoteClusterProbeKind;
 import io.selvedge.plan.IpResource;
 import io.selvedge.sim.ike.OverlayPacket;
@@ -39,7 +39,7 @@ final class SimProber implements Prober {
     /** The size of a probe with the headers of its tunnel. */
     private static final int PACKET_BYTES = 106;
 
-    private final Map<IpAddress, PathEstimator> estimators = new HashMap<>();
+    private final Map<IpAddress, PathRttLossEstimator> estimators = new HashMap<>();
     private final long idleIntervalMillis;
 
     private final SimNode node;
@@ -167,7 +167,7 @@ final class SimProber implements Prober {
                         answered.set(true);
                         answering.add(address);
                         estimators
-                                .computeIfAbsent(address, _ -> new PathEstimator())
+                                .computeIfAbsent(address, _ -> new PathRttLossEstimator())
                                 .addSample(millis);
                         listener.answered(address, millis);
                     }

@@ -133,7 +133,7 @@ public final class SimProcess {
      * replication.
      */
     void publish(List<SignedRecord> records) {
-        handle(new NodeInput.RecordsPublished(records));
+        handle(new NodeInput.AuthorityRecordsPublished(records));
     }
 
     private void republish() {
@@ -162,8 +162,8 @@ public final class SimProcess {
                 }
             }
             case NodeEffect.SetPathMtu _,
-                    NodeEffect.RecordForwardingProbe _,
-                    NodeEffect.WarnOverlaps _ -> {}
+                    NodeEffect.DeliverForwardingProbeResult _,
+                    NodeEffect.WarnAddressOverlaps _ -> {}
             case NodeEffect.RecheckPaths _ -> node.later(0, host::recheckPaths);
             case NodeEffect.RecheckPath(var peer) -> node.later(0, () -> host.recheckPath(peer));
             case NodeEffect.AnnounceRelayFallback(var peer) ->
@@ -185,7 +185,7 @@ public final class SimProcess {
             case NodeEffect.SetRemoteConnectors(var reachable) ->
                     input(new ReplicaInput.RemoteConnectorsChanged(reachable));
             case NodeEffect.JoinAkkaCluster _ -> startAuthority();
-            case NodeEffect.UpdateView _,
+            case NodeEffect.UpdateReportingView _,
                     NodeEffect.EnqueueReports _ -> {} // Reports are not simulated.
         }
     }

@@ -9,7 +9,7 @@ import io.selvedge.node.services.ServiceController;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.HealthProbeHistory;
-import io.selvedge.plan.service.FlapDamping;
+import io.selvedge.plan.service.PeerHealthFlapDamper;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.sim.ike.OverlayPacket;
 import java.util.HashMap;
@@ -30,7 +30,7 @@ final class SimServiceDriver {
     private final DriverOperationCounter ledger = new DriverOperationCounter();
     private final ServiceController controller;
     private final HealthProbeHistory probeHistory = new HealthProbeHistory();
-    private Map<Subject, FlapDamping.ProbeResult> probed = Map.of();
+    private Map<Subject, PeerHealthFlapDamper.ProbeResult> probed = Map.of();
     private NodeEffect.@Nullable UpdateServices lastUpdate;
     private @Nullable ServiceDnsSnapshot facts;
     private long latestGeneration;
@@ -111,7 +111,7 @@ final class SimServiceDriver {
         var plan = Objects.requireNonNull(lastUpdate).plan();
         var own = plan.ownAddress();
         long now = node.clock().monotonicMillis();
-        var peers = new HashMap<Subject, FlapDamping.ProbeResult>();
+        var peers = new HashMap<Subject, PeerHealthFlapDamper.ProbeResult>();
         for (var peer : plan.peers().values()) {
             if (own != null
                     && node.world()
@@ -124,7 +124,8 @@ final class SimServiceDriver {
             }
             peers.put(
                     peer.peer(),
-                    new FlapDamping.ProbeResult(probeHistory.of(peer.address(), now).health(), 0));
+                    new PeerHealthFlapDamper.ProbeResult(
+                            probeHistory.of(peer.address(), now).health(), 0));
         }
         if (!peers.equals(probed)) {
             probed = peers;

@@ -7,7 +7,7 @@ import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.plan.service.EndpointOutageTracker;
+import io.selvedge.plan.service.NodeUnknownEndpointTracker;
 import io.selvedge.plan.service.RunningPod;
 import io.selvedge.plan.service.ServiceFrontend;
 import io.selvedge.replication.record.DecodedRecord;
@@ -44,7 +44,7 @@ public final class SimWorkloads {
     private final SimulatedFabric world;
     private final SortedMap<Integer, Kubelet> kubelets = new TreeMap<>();
     private final SortedSet<Integer> services = new TreeSet<>();
-    private @Nullable EndpointOutageTracker outages;
+    private @Nullable NodeUnknownEndpointTracker outages;
 
     /** The pods of one node by service, as they actually are and as the API server knows them. */
     private static final class Kubelet {
@@ -172,7 +172,7 @@ public final class SimWorkloads {
                 .mapToLong(each ->
                         Math.max(0, each.apiLostUntil - now)
                                 + RETURN_SKEW_MILLIS
-                                + EndpointOutageTracker.KUBELET_SYNC_MILLIS)
+                                + NodeUnknownEndpointTracker.KUBELET_SYNC_MILLIS)
                 .max()
                 .orElse(0);
     }
@@ -282,8 +282,8 @@ public final class SimWorkloads {
     }
 
     /** Returns the tracker of an authority that has just started. */
-    private EndpointOutageTracker resumedTracker() {
-        var tracker = new EndpointOutageTracker();
+    private NodeUnknownEndpointTracker resumedTracker() {
+        var tracker = new NodeUnknownEndpointTracker();
         for (var record : world.simAuthority().published()) {
             if (record.decode().map(DecodedRecord::payload).orElse(null)
                     instanceof ServiceSpec part) {

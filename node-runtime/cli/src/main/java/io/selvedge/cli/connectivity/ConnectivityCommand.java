@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.connectivity;
 
-import io.selvedge.cli.kube.AgentPods;
+import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.kube.KubernetesOptions;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandGroup;
@@ -133,7 +133,7 @@ public final class ConnectivityCommand extends CommandGroup {
                 var results =
                         dryRun
                                 ? plan.preview()
-                                : new ConnectivityRun(
+                                : new ConnectivityTestRunner(
                                                 plan,
                                                 targets,
                                                 timeout,
@@ -143,7 +143,7 @@ public final class ConnectivityCommand extends CommandGroup {
                 var program = new ArrayList<>(cluster.arguments());
                 program.addFirst(KubernetesOptions.program());
                 var report =
-                        new ConnectivityReport(
+                        new ConnectivityReportFormatter(
                                 results,
                                 nodes.isEmpty() ? own.facts().unavailable() : Map.of(),
                                 String.join(" ", program),
@@ -156,9 +156,9 @@ public final class ConnectivityCommand extends CommandGroup {
             }
         }
 
-        private ConnectivityRun.TargetCluster inspect(KubeApiClient client, boolean remote)
+        private ConnectivityTestRunner.TargetCluster inspect(KubeApiClient client, boolean remote)
                 throws IOException {
-            var agents = new AgentPods(client);
+            var agents = new AgentPodClient(client);
             var fabric = agents.fabric();
             progress("reading the topology of " + KubeApiClient.name(fabric));
             var status = agents.selvedge(agents.authority(), "status", "-o", "json");
@@ -174,7 +174,7 @@ public final class ConnectivityCommand extends CommandGroup {
                     images.put(pod.node(), pod.json().at("/spec/containers/0/image").asText());
                 }
             }
-            return new ConnectivityRun.TargetCluster(
+            return new ConnectivityTestRunner.TargetCluster(
                     client,
                     ConnectivityTestInputs.of(
                             KubeApiClient.JSON.readTree(status.out()),

@@ -4,7 +4,7 @@ package io.selvedge.cli.connectivity;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.cli.kube.AgentPods;
+import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.kube.client.KubeApiClient;
@@ -68,7 +68,9 @@ final class ConnectivityNamespace {
         for (var secret : pullSecrets) {
             try {
                 var original =
-                        get("%s/%s/secrets/%s".formatted(NAMESPACES, AgentPods.NAMESPACE, secret));
+                        get(
+                                "%s/%s/secrets/%s"
+                                        .formatted(NAMESPACES, AgentPodClient.NAMESPACE, secret));
                 if (original.isMissingNode()) {
                     throw new IOException("the Secret does not exist");
                 }

@@ -3,9 +3,11 @@
 
 /**
  * Implements {@code selvedge connectivity test}. {@code ConnectivityPlanner} selects the nodes,
- * {@code ProbeCheck} derives the probes, and {@code ConnectivityRun} runs the probes in pods.
+ * {@code ProbeCheck} derives the probes, and {@code ConnectivityTestRunner} runs the probes in
+ * pods.
  */
 @NullMarked
 package io.selvedge.cli.connectivity;
 
 import org.jspecify.annotations.NullMarked;
+

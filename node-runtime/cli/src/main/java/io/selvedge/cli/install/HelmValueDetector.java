@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.client.KubeApiClient;
-import io.selvedge.kube.setup.FabEdgeOperator;
+import io.selvedge.kube.setup.FabEdgeOperatorDeployment;
 import io.selvedge.model.Cidr;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,7 +93,7 @@ final class HelmValueDetector {
         }
         if (!choices.isDeployed()
                 && facts.named("Deployment", "fabedge-operator") instanceof ObjectNode operator) {
-            new FabEdgeOperator(operator)
+            new FabEdgeOperatorDeployment(operator)
                     .chartValues()
                     .forEach((key, value) ->
                             values.detect("cluster." + key, value, "FabEdge's operator"));
@@ -240,7 +240,7 @@ final class HelmValueDetector {
                     ("the cluster runs the CNI plugin %s, but cloud nodes can keep only Flannel or Calico:"
                                     + " remove the plugin, or pass --cni if it is not in use")
                             .formatted(KubeApiClient.name(unsupported.getFirst())));
-        } else if (!FabricKeys.isInCluster(facts)
+        } else if (!FabricKeyDirectory.isInCluster(facts)
                 && facts.nodes().stream()
                         .anyMatch(node ->
                                 !isEdge(node) && KubernetesClusterFacts.isTrue(node, "Ready"))) {

@@ -194,7 +194,10 @@ public final class InstallCommand implements Callable<Integer> {
             }
             var keys = prepareKeys(session, facts, plan);
             boolean withoutKeys =
-                    keys == null && session.cluster().get(FabricKeys.SECRET_PATH).isMissingNode();
+                    keys == null
+                            && session.cluster()
+                                    .get(FabricKeyDirectory.SECRET_PATH)
+                                    .isMissingNode();
             prepareCluster(
                     session, facts, plan, willPatch ? checks.conflictingDaemonSets() : List.of());
             deliverKeys(session.cluster(), facts, plan, keys);
@@ -239,9 +242,9 @@ public final class InstallCommand implements Callable<Integer> {
     /** Plain Helm and an interrupted purge leave the record of keys that are being deleted. */
     private static void requireNoUnfinishedPurge(
             InstallKubernetesClient cluster, KubernetesClusterFacts facts) throws IOException {
-        if (FabricKeys.isPurging(facts.named("DaemonSet", "uninstall"))
+        if (FabricKeyDirectory.isPurging(facts.named("DaemonSet", "uninstall"))
                 && !facts.keyRecord().isMissingNode()
-                && cluster.get(FabricKeys.SECRET_PATH).isMissingNode()) {
+                && cluster.get(FabricKeyDirectory.SECRET_PATH).isMissingNode()) {
             throw new CommandException(
                     ExitCode.FAILED,
                     "the earlier authority is being deleted: run 'selvedge uninstall --purge' to finish that first");
@@ -317,7 +320,7 @@ public final class InstallCommand implements Callable<Integer> {
 
     private static void printManualSteps(
             HelmReleaseSteps session, KubernetesClusterFacts facts, InstallPlan plan) {
-        boolean needsKeys = !FabricKeys.isInCluster(facts);
+        boolean needsKeys = !FabricKeyDirectory.isInCluster(facts);
         var steps = new ArrayList<>(plan.labelCommands());
         if (needsKeys) {
             steps.add("selvedge enroll root --to root");
@@ -350,13 +353,13 @@ public final class InstallCommand implements Callable<Integer> {
      * Creates or finds the keys before the cluster changes. Returns null if only the cluster has
      * them.
      */
-    private @Nullable FabricKeys prepareKeys(
+    private @Nullable FabricKeyDirectory prepareKeys(
             HelmReleaseSteps session, KubernetesClusterFacts facts, InstallPlan plan)
             throws IOException {
         var keys =
                 keyDirectory == null
-                        ? FabricKeys.inHome(plan.name(), facts)
-                        : new FabricKeys(keyDirectory.toAbsolutePath());
+                        ? FabricKeyDirectory.inHome(plan.name(), facts)
+                        : new FabricKeyDirectory(keyDirectory.toAbsolutePath());
         if (keys.areFromEarlierFabric(facts)) {
             if (keyDirectory == null) {
                 session.print("moved the keys of the purged fabric to " + keys.retire());
@@ -379,8 +382,8 @@ public final class InstallCommand implements Callable<Integer> {
         } else if (keys.exist()) {
             keys.verify(plan.name(), facts);
             session.print("using the keys in " + keys.directory());
-        } else if (FabricKeys.isInCluster(facts)
-                || !session.cluster().get(FabricKeys.SECRET_PATH).isMissingNode()) {
+        } else if (FabricKeyDirectory.isInCluster(facts)
+                || !session.cluster().get(FabricKeyDirectory.SECRET_PATH).isMissingNode()) {
             session.print(
                     "the cluster already has the keys of this fabric, so no keys were created");
             return null;
@@ -434,15 +437,15 @@ public final class InstallCommand implements Callable<Integer> {
             InstallKubernetesClient cluster,
             KubernetesClusterFacts facts,
             InstallPlan plan,
-            @Nullable FabricKeys keys)
+            @Nullable FabricKeyDirectory keys)
             throws IOException {
         var root = "";
         if (keys != null && !facts.hasFabricRun()) {
             cluster.apply(keys.secret());
-            root = FabricKeys.isInCluster(facts) ? "" : keys.root();
+            root = FabricKeyDirectory.isInCluster(facts) ? "" : keys.root();
         }
         if (facts.keyRecord().isMissingNode()) {
-            cluster.apply(FabricKeys.record(plan.name(), plan.authorityNode(), root));
+            cluster.apply(FabricKeyDirectory.record(plan.name(), plan.authorityNode(), root));
         }
         if (keys != null) {
             keys.markDelivered(plan.authorityNode().equals(plan.connector()));
@@ -453,7 +456,7 @@ public final class InstallCommand implements Callable<Integer> {
             HelmReleaseSteps session,
             KubernetesClusterFacts facts,
             InstallPlan plan,
-            @Nullable FabricKeys keys,
+            @Nullable FabricKeyDirectory keys,
             boolean withoutKeys)
             throws IOException, InterruptedException {
         var state = "the nodes are starting";
@@ -472,8 +475,9 @@ public final class InstallCommand implements Callable<Integer> {
                                     .at("/data/ignoredSecret")
                                     .asText())) {
                 areKeysUsed = false;
-                session.cluster().delete(FabricKeys.SECRET_PATH);
-                session.cluster().apply(FabricKeys.record(plan.name(), plan.authorityNode(), ""));
+                session.cluster().delete(FabricKeyDirectory.SECRET_PATH);
+                session.cluster()
+                        .apply(FabricKeyDirectory.record(plan.name(), plan.authorityNode(), ""));
                 next.add(
                         "%s still had the authority of an earlier installation: keep the earlier keys, because the keys in %s are not in use"
                                 .formatted(plan.authorityNode(), keys.directory()));

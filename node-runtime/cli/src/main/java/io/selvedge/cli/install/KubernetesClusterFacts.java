@@ -79,9 +79,12 @@ final class KubernetesClusterFacts {
         return fabric().has("status");
     }
 
-    /** Returns the data of the {@linkplain FabricKeys#RECORD record} of the authority's keys. */
+    /**
+     * Returns the data of the {@linkplain FabricKeyDirectory#RECORD record} of the authority's
+     * keys.
+     */
     JsonNode keyRecord() {
-        return named("ConfigMap", FabricKeys.RECORD).path("data");
+        return named("ConfigMap", FabricKeyDirectory.RECORD).path("data");
     }
 
     /** Returns the DaemonSets of a CNI plugin, which is {@code flannel} or {@code calico}. */

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
-import io.selvedge.cli.kube.AgentPods;
+import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.kube.KubernetesOptions;
 import io.selvedge.cli.kube.ProgressPoller;
 import io.selvedge.cli.support.CommandException;
@@ -44,7 +44,7 @@ public final class PodRolloutCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         var out = spec.commandLine().getOut();
         try (var client = cluster.connect()) {
-            var _ = new AgentPods(client).fabric();
+            var _ = new AgentPodClient(client).fabric();
             var installation = new InstallKubernetesClient(client);
             var poller =
                     new ProgressPoller(POLL_INTERVAL, Duration.ofSeconds(seconds), out::println);

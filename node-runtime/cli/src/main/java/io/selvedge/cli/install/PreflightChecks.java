@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.client.KubeApiClient;
-import io.selvedge.kube.setup.FabEdgeOperator;
+import io.selvedge.kube.setup.FabEdgeOperatorDeployment;
 import io.selvedge.model.Cidr;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -301,7 +301,7 @@ final class PreflightChecks {
                     "move these pods to other nodes or ports");
         }
         if (facts.named("Deployment", "fabedge-operator") instanceof ObjectNode operator
-                && !new FabEdgeOperator(operator).isPrepared()) {
+                && !new FabEdgeOperatorDeployment(operator).isPrepared()) {
             fail(
                     "ports",
                     "FabEdge manages the edges and uses their IKE ports",

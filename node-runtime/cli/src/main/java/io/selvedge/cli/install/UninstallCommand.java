@@ -11,7 +11,7 @@ import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.kube.client.KubeApiClient;
-import io.selvedge.kube.setup.NodeCleanup;
+import io.selvedge.kube.setup.NodeMetadataCleanup;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,7 +73,7 @@ public final class UninstallCommand implements Callable<Integer> {
             var values = new ChartValues();
             values.override(release.values(), "");
             boolean deletesAuthority = purge || values.get("uninstall.authority").asBoolean();
-            var secret = cluster.get(FabricKeys.SECRET_PATH);
+            var secret = cluster.get(FabricKeyDirectory.SECRET_PATH);
             boolean hasCleanup = !readCleanup(cluster, deletesAuthority).isMissingNode();
             requireOwnFabric(facts, release);
             if (purge && release.exists() && !values.get("uninstall.hosts").asBoolean(true)) {
@@ -85,7 +85,7 @@ public final class UninstallCommand implements Callable<Integer> {
                     && !hasCleanup
                     && secret.isMissingNode()
                     && cluster.get(TOKEN_PATH).isMissingNode()) {
-                if (purge && FabricKeys.isInCluster(facts)) {
+                if (purge && FabricKeyDirectory.isInCluster(facts)) {
                     throw purgeFailure(facts, facts.keyRecord().path("node").asText());
                 }
                 CommandResultPrinter.print(
@@ -112,7 +112,7 @@ public final class UninstallCommand implements Callable<Integer> {
             if (release.exists()) {
                 if (facts.hasFabricRun()) {
                     cluster.apply(
-                            FabricKeys.record(
+                            FabricKeyDirectory.record(
                                     values.text("cluster.name"),
                                     node,
                                     facts.keyRecord().path("root").asText()));
@@ -126,28 +126,28 @@ public final class UninstallCommand implements Callable<Integer> {
             var cleanup = readCleanup(cluster, deletesAuthority);
             boolean hasNoAuthority =
                     cleanup.isMissingNode()
-                            && (!FabricKeys.isInCluster(facts)
-                                    || FabricKeys.areOnlyInSecret(facts, secret));
+                            && (!FabricKeyDirectory.isInCluster(facts)
+                                    || FabricKeyDirectory.areOnlyInSecret(facts, secret));
             if (hasNoAuthority) {
-                cluster.delete(FabricKeys.RECORD_PATH);
+                cluster.delete(FabricKeyDirectory.RECORD_PATH);
             }
-            cluster.delete(FabricKeys.SECRET_PATH);
+            cluster.delete(FabricKeyDirectory.SECRET_PATH);
             cluster.delete(TOKEN_PATH);
             if (deletesAuthority && cleanup.isMissingNode()) {
                 if (!hasNoAuthority) {
                     throw purgeFailure(facts, node);
                 }
-            } else if (deletesAuthority && !FabricKeys.isPurging(cleanup)) {
+            } else if (deletesAuthority && !FabricKeyDirectory.isPurging(cleanup)) {
                 cluster.patch(cleanup, PatchType.STRATEGIC_MERGE, ChartValues.parse(PURGE_PATCH));
             }
             boolean retainsAuthority = false;
-            if (deletesAuthority || FabricKeys.isPurging(cleanup)) {
-                cluster.delete(FabricKeys.RECORD_PATH);
-            } else if (!cluster.get(FabricKeys.RECORD_PATH).isMissingNode()) {
+            if (deletesAuthority || FabricKeyDirectory.isPurging(cleanup)) {
+                cluster.delete(FabricKeyDirectory.RECORD_PATH);
+            } else if (!cluster.get(FabricKeyDirectory.RECORD_PATH).isMissingNode()) {
                 retainsAuthority = true;
                 remains.add(
                         "the authority's keys and the audit log on %s, and the ConfigMap kube-system/%s; 'selvedge install' reuses them"
-                                .formatted(node, FabricKeys.RECORD));
+                                .formatted(node, FabricKeyDirectory.RECORD));
             }
             if (cleanup.isMissingNode()) {
                 if (!values.get("uninstall.hosts").asBoolean(true)) {
@@ -231,7 +231,7 @@ public final class UninstallCommand implements Callable<Integer> {
                 ("Selvedge is uninstalled, but its keys were not purged, because no cleanup pods exist: run 'selvedge install'"
                                 + " and then this command, or run 'rm -r /etc/selvedge /var/lib/selvedge' on %s and then"
                                 + " 'kubectl -n kube-system delete configmap %s'")
-                        .formatted(String.join(", ", hosts), FabricKeys.RECORD));
+                        .formatted(String.join(", ", hosts), FabricKeyDirectory.RECORD));
     }
 
     private static void uninstallRelease(HelmReleaseSteps session, boolean runHooks)
@@ -248,7 +248,7 @@ public final class UninstallCommand implements Callable<Integer> {
             session.print("warning: " + failed.getMessage());
             session.print(
                     "cleaned %d Nodes from this workstation"
-                            .formatted(new NodeCleanup(session.cluster().client()).run()));
+                            .formatted(new NodeMetadataCleanup(session.cluster().client()).run()));
         }
     }
 }

@@ -106,7 +106,7 @@ public final class CommandInPod {
     }
 
     /** Runs the command, streams its output, and returns its exit code. */
-    public int run(AgentPods pods, AgentPods.Pod pod, OutputStream out, OutputStream err)
+    public int run(AgentPodClient pods, AgentPodClient.Pod pod, OutputStream out, OutputStream err)
             throws IOException {
         var command = new ArrayList<String>();
         var bytes = new ByteArrayOutputStream();
@@ -126,7 +126,7 @@ public final class CommandInPod {
         var in = new ByteArrayInputStream(bytes.toByteArray());
         return output == null
                 ? pods.exec(pod, command, in, bytes.size(), out, err)
-                : DownloadedFile.create(
+                : AtomicPrivateFileWriter.create(
                         output, file -> pods.exec(pod, command, in, bytes.size(), file, err));
     }
 

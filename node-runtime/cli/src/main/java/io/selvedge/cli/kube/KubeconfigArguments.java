@@ -30,8 +30,8 @@ public record KubeconfigArguments(List<String> words, List<Map.Entry<String, Str
             var name = parts[0].equals("-n") ? "--namespace" : parts[0];
             if (words.contains("--")) {
                 words.add(args[i]);
-            } else if (args[i].equals("-n" + AgentPods.NAMESPACE)) {
-                options.add(Map.entry("--namespace", AgentPods.NAMESPACE));
+            } else if (args[i].equals("-n" + AgentPodClient.NAMESPACE)) {
+                options.add(Map.entry("--namespace", AgentPodClient.NAMESPACE));
             } else if (NAMES.contains(name) && (parts.length == 2 || i + 1 < args.length)) {
                 options.add(Map.entry(name, parts.length == 2 ? parts[1] : args[++i]));
             } else {

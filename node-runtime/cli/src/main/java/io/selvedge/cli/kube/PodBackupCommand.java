@@ -37,13 +37,14 @@ public abstract sealed class PodBackupCommand implements Callable<Integer> {
     @Parameters(paramLabel = "FILE", description = "Tar file on this host.")
     Path file = Path.of("");
 
-    abstract int run(AgentPods pods, AgentPods.Pod pod, OutputStream messages) throws IOException;
+    abstract int run(AgentPodClient pods, AgentPodClient.Pod pod, OutputStream messages)
+            throws IOException;
 
     @Override
     public final Integer call() throws IOException {
         var messages = new ByteArrayOutputStream();
         try (var client = cluster.connect()) {
-            var pods = new AgentPods(client);
+            var pods = new AgentPodClient(client);
             var pod = pods.onNode(node);
             if (!pod.runsAuthority()) {
                 throw new CommandException(
@@ -78,14 +79,16 @@ public abstract sealed class PodBackupCommand implements Callable<Integer> {
                 """;
 
         @Override
-        int run(AgentPods pods, AgentPods.Pod pod, OutputStream messages) throws IOException {
+        int run(AgentPodClient pods, AgentPodClient.Pod pod, OutputStream messages)
+                throws IOException {
             var out = spec.commandLine().getOut();
             var content = "the keys, authority and journal of %s to %s".formatted(pod.node(), file);
             if (dryRun.isSet()) {
                 return dryRun.report(out, "would save " + content);
             }
             var command = List.of("bash", "-ec", SCRIPT);
-            if (DownloadedFile.create(file, tar -> pods.exec(pod, command, tar, messages)) != 0) {
+            if (AtomicPrivateFileWriter.create(file, tar -> pods.exec(pod, command, tar, messages))
+                    != 0) {
                 messages.write(
                         "selvedge: the backup failed; no file was written\n"
                                 .getBytes(StandardCharsets.UTF_8));
@@ -131,7 +134,8 @@ public abstract sealed class PodBackupCommand implements Callable<Integer> {
                 """;
 
         @Override
-        int run(AgentPods pods, AgentPods.Pod pod, OutputStream messages) throws IOException {
+        int run(AgentPodClient pods, AgentPodClient.Pod pod, OutputStream messages)
+                throws IOException {
             if (!Files.isRegularFile(file)) {
                 throw new CommandException(
                         ExitCode.USAGE,

@@ -58,13 +58,13 @@ final class PodExecSession implements WebSocket.Listener {
     private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(15);
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(20);
 
-    private final AgentPods.Pod pod;
+    private final AgentPodClient.Pod pod;
     private final OutputStream out;
     private final OutputStream err;
     private final CompletableFuture<Integer> exitCode = new CompletableFuture<>();
     private volatile @Nullable IOException outputFailure;
 
-    PodExecSession(AgentPods.Pod pod, OutputStream out, OutputStream err) {
+    PodExecSession(AgentPodClient.Pod pod, OutputStream out, OutputStream err) {
         this.pod = pod;
         this.out = out;
         this.err = err;

@@ -296,9 +296,9 @@ class HelmValueDetectorTest {
                 InstallFixture.typical()
                         .add(
                                 "ConfigMap",
-                                FabricKeys.RECORD,
+                                FabricKeyDirectory.RECORD,
                                 "data: { fabric: earlier, node: cloud1 }");
-        assertThat(FabricKeys.isInCluster(cluster.facts())).isTrue();
+        assertThat(FabricKeyDirectory.isInCluster(cluster.facts())).isTrue();
         assertThat(cluster.plan("").name()).isEqualTo("earlier");
         assertThat(
                         String.join(

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides on the host with which address ranges a cluster joins. If its Cluster object permits
  * translation, each prefix that overlaps gets a replacement from the {@link
- * AddressTranslationPool}. The ranges of the other clusters never change. The result depends only
+ * PrefixTranslationRanges}. The ranges of the other clusters never change. The result depends only
  * on the arguments.
  */
 public final class ClusterSetRangeAssigner {
@@ -37,7 +37,7 @@ public final class ClusterSetRangeAssigner {
     private final ClusterSetState state;
     private final ClusterSetIntent intent;
     private final Map<String, List<IpAddress>> connectors;
-    private final AddressTranslationPool pool;
+    private final PrefixTranslationRanges pool;
 
     /** The host and the active members, without an earlier membership of the joining cluster. */
     private final List<MemberClusterRanges> others;
@@ -72,7 +72,7 @@ public final class ClusterSetRangeAssigner {
         this.state = state;
         this.intent = intent;
         this.connectors = connectors;
-        this.pool = new AddressTranslationPool(intent.translationPool());
+        this.pool = new PrefixTranslationRanges(intent.translationPool());
         this.others =
                 Stream.concat(
                                 Stream.of(host.ranges()),
@@ -323,6 +323,6 @@ public final class ClusterSetRangeAssigner {
                                 RemoteCidrLimits.FIELD,
                                 allowedBy),
                 "add a range to %s of Fabric %s (Helm: cluster.translationPool), or run 'selvedge cluster release' for a removed cluster"
-                        .formatted(AddressTranslationPool.FIELD, host.ranges().name()));
+                        .formatted(PrefixTranslationRanges.FIELD, host.ranges().name()));
     }
 }

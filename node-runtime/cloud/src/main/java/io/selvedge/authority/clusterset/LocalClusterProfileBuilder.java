@@ -14,7 +14,7 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.record.SignedRecords;
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
@@ -52,7 +52,7 @@ public final class LocalClusterProfileBuilder {
      * @param signed stored records, including those of the {@link #trustWriters}
      */
     public static List<SignedRecord> trustRecords(View view, Collection<SignedRecord> signed) {
-        return SignedRecords.newest(
+        return SignedRecordFilters.newest(
                         signed.stream()
                                 .filter(record -> record.scope() instanceof Scope.Fabric)
                                 .toList())

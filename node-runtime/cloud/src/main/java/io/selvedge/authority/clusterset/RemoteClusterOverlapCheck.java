@@ -3,7 +3,7 @@
 package io.selvedge.authority.clusterset;
 
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetIntent;
@@ -27,8 +27,8 @@ public final class RemoteClusterOverlapCheck {
      *
      * @param current the desired state in effect
      */
-    public static DeclaredObjects.Snapshot check(
-            DeclaredObjects.Snapshot declared, View view, ClusterSetIntent current) {
+    public static IntentSourceReadResult.Snapshot check(
+            IntentSourceReadResult.Snapshot declared, View view, ClusterSetIntent current) {
         var settings = view.settings();
         if (settings == null || view.clusterSet().clusters().size() < 2) {
             return declared;

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.files;
 
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import java.nio.file.Path;
 import java.util.Set;
@@ -28,7 +28,7 @@ public record AuthorityDirectories(
      *     confirmation by an operator
      */
     public record KubernetesSource(
-            KubeApiConnectionConfig access, Set<IntentKind> kinds, double removalLimit) {}
+            KubeApiConnectionConfig access, Set<IntentObjectKind> kinds, double removalLimit) {}
 
     public AuthorityDirectories(Path intent, Path registrations, Path state) {
         this(intent, registrations, state, null);

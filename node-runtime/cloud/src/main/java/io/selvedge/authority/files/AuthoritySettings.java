@@ -9,7 +9,7 @@ import com.typesafe.config.ConfigException;
 import io.selvedge.actors.audit.AuditRetention;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.files.AuthorityDirectories.KubernetesSource;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.node.settings.NodeSettings;
 import java.nio.file.Path;
@@ -81,10 +81,10 @@ public record AuthoritySettings(
         }
         var kinds =
                 config.getBoolean("authority.services")
-                        ? EnumSet.allOf(IntentKind.class)
-                        : EnumSet.copyOf(IntentKind.withoutServices());
+                        ? EnumSet.allOf(IntentObjectKind.class)
+                        : EnumSet.copyOf(IntentObjectKind.withoutServices());
         if (!config.getBoolean("authority.mcs")) {
-            kinds.remove(IntentKind.SERVICE_EXPORT);
+            kinds.remove(IntentObjectKind.SERVICE_EXPORT);
         }
         return new KubernetesSource(
                 new KubeApiConnectionConfig(access.equals(IN_CLUSTER) ? null : Path.of(access)),

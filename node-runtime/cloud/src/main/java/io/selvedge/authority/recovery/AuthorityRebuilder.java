@@ -11,7 +11,7 @@ import io.selvedge.actors.serialization.EventRowCodec;
 import io.selvedge.authority.OfflineAuthorityRunner;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.OfflineRootKey;
-import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.FabricSettings;
@@ -29,7 +29,7 @@ import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.record.SignedRecords;
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -104,7 +104,7 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
      * records signed with an untrusted key.
      */
     public void requireTrustedKey() throws IOException {
-        var key = RecordKeyFile.read(location.key()).key();
+        var key = RecordSigningKeyFile.read(location.key()).key();
         if (!activeAuthorities(view()).contains(key)) {
             throw new IOException(
                     ("%s contains key %.8s, which nodes do not trust as an"
@@ -120,10 +120,10 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
      * grant.
      */
     public SortedMap<String, NodeKeys> registered() throws IOException {
-        var authority = RecordKeyFile.read(location.key()).key();
+        var authority = RecordSigningKeyFile.read(location.key()).key();
         var view = view();
         var registered = new TreeMap<String, NodeKeys>();
-        for (var decoded : SignedRecords.decoded(storedRecords)) {
+        for (var decoded : SignedRecordFilters.decoded(storedRecords)) {
             var trusted = view.grant(decoded.header().subject());
             if (trusted != null && trusted.payload().equals(decoded.payload())) {
                 var grant = trusted.payload();
@@ -145,7 +145,7 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
     public SortedMap<String, SortedSet<RecordPublicKey>> revoked() {
         var view = view();
         var revoked = new TreeMap<String, SortedSet<RecordPublicKey>>();
-        for (var decoded : SignedRecords.decoded(storedRecords)) {
+        for (var decoded : SignedRecordFilters.decoded(storedRecords)) {
             if (decoded.payload() instanceof Revocation revocation
                     && revocation.holder() != null
                     && view.isAuthority(decoded.header().writer())
@@ -235,9 +235,9 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
      * @param orphanedNodes the names of the nodes that have no grant from another authority
      * @param isLast whether the fabric would have no authority left to issue grants and revocations
      */
-    public record KeyRevocation(
+    public record AuthorityKeyRevocation(
             SignedRecord revocation, SortedSet<String> orphanedNodes, boolean isLast) {
-        public KeyRevocation {
+        public AuthorityKeyRevocation {
             orphanedNodes = new TreeSet<>(orphanedNodes);
         }
     }
@@ -247,7 +247,7 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
      * bundle other than this node's own. Fails if there is no such authority, or more than one.
      */
     public RecordPublicKey replacedAuthority() throws IOException {
-        var own = RecordKeyFile.read(location.key()).key();
+        var own = RecordSigningKeyFile.read(location.key()).key();
         var others = activeAuthorities(view()).stream().filter(key -> !key.equals(own)).toList();
         if (others.size() != 1) {
             throw new IOException(
@@ -260,7 +260,8 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
     }
 
     /** Signs the revocation of an authority's key with the root key. Writes nothing to disk. */
-    public KeyRevocation retire(RecordSigner root, RecordPublicKey authority) throws IOException {
+    public AuthorityKeyRevocation retire(RecordSigner root, RecordPublicKey authority)
+            throws IOException {
         requireRoot(root);
         var before = view();
         if (listedAuthorities().stream().noneMatch(one -> one.key().equals(authority))) {
@@ -282,7 +283,8 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
                         orphanedNodes.add(grant.payload().name());
                     }
                 });
-        return new KeyRevocation(revocation, orphanedNodes, activeAuthorities(after).isEmpty());
+        return new AuthorityKeyRevocation(
+                revocation, orphanedNodes, activeAuthorities(after).isEmpty());
     }
 
     /**
@@ -291,14 +293,14 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
      * to this node, and the node cannot start without a grant. The retired authority's records are
      * therefore replaced with those of the remaining authorities.
      */
-    public void saveRetirement(KeyRevocation retirement) throws IOException {
+    public void saveRetirement(AuthorityKeyRevocation retirement) throws IOException {
         var after = view().with(retirement.revocation());
         var trusted = new ArrayList<>(storedRecords);
         trusted.removeIf(record -> {
             var writer = record.header().writer();
             return !after.isAuthority(writer) || after.isRevoked(writer);
         });
-        var newest = SignedRecords.newest(trusted);
+        var newest = SignedRecordFilters.newest(trusted);
         var records = new ArrayList<>(OfflineAuthorityRunner.recordsFor(location.node(), newest));
         newest.stream()
                 .filter(record -> record.header().type().equals(RecordType.REVOCATION))
@@ -317,13 +319,13 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
     private RecordPublicKey authority() throws IOException {
         var activeAuthorities = activeAuthorities(view());
         var writers =
-                SignedRecords.decoded(storedRecords).stream()
+                SignedRecordFilters.decoded(storedRecords).stream()
                         .filter(decoded -> decoded.payload() instanceof FabricSettings)
                         .map(decoded -> decoded.header().writer())
                         .collect(Collectors.toSet());
         var known = activeAuthorities.stream().filter(writers::contains).toList();
         if (Files.exists(location.key())) {
-            var own = RecordKeyFile.read(location.key()).key();
+            var own = RecordSigningKeyFile.read(location.key()).key();
             if (known.contains(own)) {
                 return own;
             }
@@ -362,7 +364,7 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
     }
 
     private View view() {
-        return View.of(SignedRecords.decoded(storedRecords), location.root());
+        return View.of(SignedRecordFilters.decoded(storedRecords), location.root());
     }
 
     private void requireRoot(RecordSigner root) throws IOException {

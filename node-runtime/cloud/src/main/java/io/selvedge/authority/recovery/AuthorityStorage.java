@@ -6,7 +6,7 @@ import akka.actor.ActorSystem;
 import io.selvedge.actors.backup.BackupHeader;
 import io.selvedge.actors.backup.BackupReader;
 import io.selvedge.actors.backup.BackupRowSource;
-import io.selvedge.actors.backup.EncryptedKey;
+import io.selvedge.actors.backup.PassphraseEncryptedSecret;
 import io.selvedge.actors.persistence.CloudNodeCountCheck;
 import io.selvedge.actors.persistence.JournalBackups;
 import io.selvedge.actors.persistence.JournalException;
@@ -14,7 +14,7 @@ import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.serialization.EventRowCodec;
 import io.selvedge.actors.serialization.RestoreEpochAppender;
 import io.selvedge.authority.files.AuthorityDirectories;
-import io.selvedge.authority.files.RecordKeyFile;
+import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.SignedRecord;
@@ -67,11 +67,11 @@ public record AuthorityStorage(
                     "%s is missing; use --key to specify the authority's private key"
                             .formatted(key));
         }
-        var authority = RecordKeyFile.read(key).key();
+        var authority = RecordSigningKeyFile.read(key).key();
         var encrypted =
                 passphrase == null
                         ? null
-                        : EncryptedKey.encrypt(
+                        : PassphraseEncryptedSecret.encrypt(
                                 secrets().read(),
                                 passphrase,
                                 authority.bytes(),
@@ -195,12 +195,12 @@ public record AuthorityStorage(
     }
 
     private void requireKey(Path file, RecordPublicKey authority) throws IOException {
-        if (Files.exists(key) && !RecordKeyFile.read(key).key().equals(authority)) {
+        if (Files.exists(key) && !RecordSigningKeyFile.read(key).key().equals(authority)) {
             throw new IOException(
                     ("backup %s belongs to authority %.8s, but %s contains the key"
                                     + " of authority %.8s; move that file away and restore the"
                                     + " matching key (with --with-key, if the backup includes it)")
-                            .formatted(file, authority, key, RecordKeyFile.read(key).key()));
+                            .formatted(file, authority, key, RecordSigningKeyFile.read(key).key()));
         }
     }
 

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.directory;
 
-import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentSource;
+import io.selvedge.intent.IntentSourceReadResult;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -16,15 +16,15 @@ public final class DirectoryIntentSource implements IntentSource {
     private final Path directory;
     private final IncrementalManifestReader reader;
     private @Nullable DirectoryWatcher watch;
-    private @Nullable DeclaredObjects lastPublished;
+    private @Nullable IntentSourceReadResult lastPublished;
 
     public DirectoryIntentSource(Path directory) {
         this.directory = directory;
-        this.reader = new IncrementalManifestReader(new ManifestDirectory(directory));
+        this.reader = new IncrementalManifestReader(new ManifestDirectoryReader(directory));
     }
 
     @Override
-    public void start(Consumer<DeclaredObjects> listener) {
+    public void start(Consumer<IntentSourceReadResult> listener) {
         if (watch != null) {
             throw new IllegalStateException(
                     "internal error: the watcher of the manifest directory has already been"
@@ -32,7 +32,9 @@ public final class DirectoryIntentSource implements IntentSource {
         }
         watch =
                 DirectoryWatcher.start(
-                        directory, ManifestDirectory::isManifest, () -> publishIfChanged(listener));
+                        directory,
+                        ManifestDirectoryReader::isManifest,
+                        () -> publishIfChanged(listener));
     }
 
     @Override
@@ -42,7 +44,7 @@ public final class DirectoryIntentSource implements IntentSource {
         }
     }
 
-    private void publishIfChanged(Consumer<DeclaredObjects> listener) {
+    private void publishIfChanged(Consumer<IntentSourceReadResult> listener) {
         var declared = reader.declared();
         if (!declared.equals(lastPublished)) {
             listener.accept(declared);

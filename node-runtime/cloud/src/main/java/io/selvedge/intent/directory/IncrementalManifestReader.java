@@ -3,9 +3,9 @@
 package io.selvedge.intent.directory;
 
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.IndexedDeclarations;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.intent.IntentSourceReadResult;
+import io.selvedge.intent.SortedDeclarationList;
 import io.selvedge.model.PersistentSortedMap;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,62 +19,62 @@ import org.jspecify.annotations.Nullable;
  * Successive results share their unchanged declarations. Not thread-safe.
  */
 public final class IncrementalManifestReader {
-    private final ManifestDirectory directory;
+    private final ManifestDirectoryReader directory;
     private DirectorySnapshot.Complete files = DirectorySnapshot.Complete.EMPTY;
-    private PersistentSortedMap<String, DeclaredObjects.Snapshot> parsed =
+    private PersistentSortedMap<String, IntentSourceReadResult.Snapshot> parsed =
             PersistentSortedMap.empty();
 
     /** The declarations of {@link #indexedFiles}, which declare no object twice. */
-    private IndexedDeclarations indexed = IndexedDeclarations.EMPTY;
+    private SortedDeclarationList indexed = SortedDeclarationList.EMPTY;
 
-    private PersistentSortedMap<String, DeclaredObjects.Snapshot> indexedFiles = parsed;
+    private PersistentSortedMap<String, IntentSourceReadResult.Snapshot> indexedFiles = parsed;
 
-    public IncrementalManifestReader(ManifestDirectory directory) {
+    public IncrementalManifestReader(ManifestDirectoryReader directory) {
         this.directory = directory;
     }
 
-    /** Returns the same objects as {@link ManifestDirectory#declared()}, in any order. */
-    public DeclaredObjects declared() {
+    /** Returns the same objects as {@link ManifestDirectoryReader#declared()}, in any order. */
+    public IntentSourceReadResult declared() {
         return directory.declared(directory.snapshot(), this::parse);
     }
 
-    private DeclaredObjects parse(DirectorySnapshot.Complete now) {
+    private IntentSourceReadResult parse(DirectorySnapshot.Complete now) {
         var next = parsed;
         for (var file : now.changedFiles(files)) {
             next = next.with(file, now.files().containsKey(file) ? parse(now, file) : null);
         }
         parsed = next;
         files = now;
-        var parts = new ArrayList<>(List.of(ManifestDirectory.oversizedFiles(now)));
+        var parts = new ArrayList<>(List.of(ManifestDirectoryReader.oversizedFiles(now)));
         parts.addAll(parsed.values());
         var result =
-                new DeclaredObjects.Snapshot(
+                new IntentSourceReadResult.Snapshot(
                         index(),
                         parts.stream().flatMap(part -> part.rejections().stream()).toList());
         if (result.declarations().size()
                         < parts.stream().mapToInt(part -> part.declarations().size()).sum()
-                || result.byTitle(IntentKind.FABRIC).size() > 1) {
+                || result.byTitle(IntentObjectKind.FABRIC).size() > 1) {
             // The order of the files decides which of two declarations of an object is used.
-            return DeclaredObjects.Snapshot.concat(parts);
+            return IntentSourceReadResult.Snapshot.concat(parts);
         }
-        indexed = (IndexedDeclarations) result.declarations();
+        indexed = (SortedDeclarationList) result.declarations();
         indexedFiles = parsed;
         return result;
     }
 
     /** Parses a file. Later stages retain unchanged declarations, so these are reused. */
-    private DeclaredObjects.Snapshot parse(DirectorySnapshot.Complete now, String file) {
-        var read = ManifestDirectory.parse(now, file);
+    private IntentSourceReadResult.Snapshot parse(DirectorySnapshot.Complete now, String file) {
+        var read = ManifestDirectoryReader.parse(now, file);
         var declarations = new ArrayList<>(read.declarations());
         declarations.replaceAll(each -> {
             var known = indexed.withTitle(each.title());
             return known != null && known.equals(each) ? known : each;
         });
-        return new DeclaredObjects.Snapshot(declarations, read.rejections());
+        return new IntentSourceReadResult.Snapshot(declarations, read.rejections());
     }
 
     /** Returns the declarations of all files, without those whose title is already used. */
-    private IndexedDeclarations index() {
+    private SortedDeclarationList index() {
         var changes = new HashMap<String, @Nullable DeclaredObject>();
         var changed = parsed.changedKeys(indexedFiles);
         declarations(indexedFiles, changed).forEach(each -> changes.put(each.title(), null));
@@ -83,7 +83,7 @@ public final class IncrementalManifestReader {
     }
 
     private static Stream<DeclaredObject> declarations(
-            Map<String, DeclaredObjects.Snapshot> byFile, List<String> files) {
+            Map<String, IntentSourceReadResult.Snapshot> byFile, List<String> files) {
         return files.stream()
                 .flatMap(file -> Stream.ofNullable(byFile.get(file)))
                 .flatMap(part -> part.declarations().stream());

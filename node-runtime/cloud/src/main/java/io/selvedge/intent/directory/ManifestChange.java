@@ -37,7 +37,7 @@ public record ManifestChange(SortedMap<String, byte[]> put, SortedSet<String> re
      */
     public static ManifestChange adding(Path path) throws IOException {
         if (Files.isDirectory(path)) {
-            return switch (new ManifestDirectory(path).snapshot()) {
+            return switch (new ManifestDirectoryReader(path).snapshot()) {
                 case DirectorySnapshot.Unreadable(var reason) -> throw new IOException(reason);
                 case DirectorySnapshot.Complete(_, var tooLong) when !tooLong.isEmpty() ->
                         throw new IOException(tooLong(path.resolve(tooLong.first())));
@@ -52,7 +52,7 @@ public record ManifestChange(SortedMap<String, byte[]> put, SortedSet<String> re
             throw new NoSuchFileException(path.toString());
         }
         var name = path.getFileName().toString();
-        if (!ManifestDirectory.isManifest(name)) {
+        if (!ManifestDirectoryReader.isManifest(name)) {
             throw new IOException(
                     ("%s would be ignored: manifest files must be named *.yaml,"
                                     + " *.yml or *.json")

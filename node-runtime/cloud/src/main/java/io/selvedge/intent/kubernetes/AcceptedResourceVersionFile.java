@@ -4,7 +4,7 @@ package io.selvedge.intent.kubernetes;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFileReader;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ public record AcceptedResourceVersionFile(Path path) {
     private static final int LENGTH_MAX = 32;
 
     /** Returns the file for the version up to which all changes of one kind were accepted. */
-    AcceptedResourceVersionFile of(IntentKind kind) {
+    AcceptedResourceVersionFile of(IntentObjectKind kind) {
         return new AcceptedResourceVersionFile(
                 path.resolveSibling(path.getFileName() + "." + kind.plural()));
     }
@@ -31,7 +31,7 @@ public record AcceptedResourceVersionFile(Path path) {
      * stored copy was lost would be mistaken for an object from a restored backup.
      */
     public void forgetPolicyVersions() {
-        for (var kind : IntentKind.values()) {
+        for (var kind : IntentObjectKind.values()) {
             if (kind.isForPolicies() && of(kind).read() > 0) {
                 of(kind).write(0);
             }

@@ -8,10 +8,10 @@ import io.fabric8.kubernetes.client.Watcher;
 import io.fabric8.kubernetes.client.WatcherException;
 import io.selvedge.intent.ApiKind;
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.manifest.ManifestReader;
-import io.selvedge.intent.manifest.PodManifest;
+import io.selvedge.intent.manifest.PodManifestParser;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.model.AgentAnnotationTranslator;
@@ -52,10 +52,10 @@ final class ApiServerWatchSession implements AutoCloseable {
     private final KubeApiClient client;
     private final ObjectListener listener;
     private final BlockingQueue<SessionEvent> events = new LinkedBlockingQueue<>();
-    private final EnumSet<IntentKind> missing = EnumSet.noneOf(IntentKind.class);
+    private final EnumSet<IntentObjectKind> missing = EnumSet.noneOf(IntentObjectKind.class);
 
     /** The kinds whose CRD serves only their earlier API version. */
-    private final Map<IntentKind, ApiKind> earlierVersions = new ConcurrentHashMap<>();
+    private final Map<IntentObjectKind, ApiKind> earlierVersions = new ConcurrentHashMap<>();
 
     private long latestVersion;
     private @Nullable Thread heartbeatThread;
@@ -63,7 +63,8 @@ final class ApiServerWatchSession implements AutoCloseable {
 
     /** An asynchronous event from a watch or from the heartbeat. */
     sealed interface SessionEvent {
-        record Updated(IntentKind kind, WatchUpdate update) implements SessionEvent {}
+        record WatchUpdateReceived(IntentObjectKind kind, WatchUpdate update)
+                implements SessionEvent {}
 
         /** A watch has ended. Updates may have been missed. */
         record WatchEnded(WatcherException cause) implements SessionEvent {}
@@ -93,7 +94,7 @@ final class ApiServerWatchSession implements AutoCloseable {
      * Lists all objects of a kind, and blocks until the list is complete. An optional kind that is
      * not installed yields an empty list.
      */
-    WatchUpdate list(IntentKind kind) {
+    WatchUpdate list(IntentObjectKind kind) {
         var objects = new ArrayList<CachedObject>();
         try {
             latestVersion =
@@ -123,7 +124,7 @@ final class ApiServerWatchSession implements AutoCloseable {
     }
 
     /** Sends a request, and repeats it with the earlier API version if the kind has two. */
-    private long inServedVersion(IntentKind kind, ToLongFunction<ApiKind> request) {
+    private long inServedVersion(IntentObjectKind kind, ToLongFunction<ApiKind> request) {
         try {
             return request.applyAsLong(kind);
         } catch (KubernetesClientException failed) {
@@ -136,7 +137,7 @@ final class ApiServerWatchSession implements AutoCloseable {
         }
     }
 
-    private ApiKind served(IntentKind kind) {
+    private ApiKind served(IntentObjectKind kind) {
         return earlierVersions.getOrDefault(kind, kind);
     }
 
@@ -144,7 +145,7 @@ final class ApiServerWatchSession implements AutoCloseable {
      * Reports the deletions after a past resource version. If the server no longer has that part of
      * its history, nothing is reported.
      */
-    void replayDeletions(IntentKind kind, long version) {
+    void replayDeletions(IntentObjectKind kind, long version) {
         try {
             client.watch(
                     served(kind),
@@ -152,7 +153,7 @@ final class ApiServerWatchSession implements AutoCloseable {
                     (action, object) -> {
                         if (action == Watcher.Action.DELETED) {
                             var update = new WatchUpdate.DeletedWhileUnwatched(name(kind, object));
-                            events.add(new SessionEvent.Updated(kind, update));
+                            events.add(new SessionEvent.WatchUpdateReceived(kind, update));
                         }
                     },
                     _ -> {});
@@ -170,8 +171,8 @@ final class ApiServerWatchSession implements AutoCloseable {
      *     but not watched
      */
     void watch(
-            Set<IntentKind> kinds,
-            ToLongFunction<IntentKind> startVersion,
+            Set<IntentObjectKind> kinds,
+            ToLongFunction<IntentObjectKind> startVersion,
             Duration heartbeat,
             Duration timeout) {
         for (var kind : kinds) {
@@ -211,7 +212,8 @@ final class ApiServerWatchSession implements AutoCloseable {
         try {
             for (int beats = 1; true; beats++) {
                 Thread.sleep(heartbeat);
-                events.add(new SessionEvent.Heartbeat(client.currentVersion(IntentKind.FABRIC)));
+                events.add(
+                        new SessionEvent.Heartbeat(client.currentVersion(IntentObjectKind.FABRIC)));
                 if (isMissingKindServed(beats)) {
                     events.add(
                             new SessionEvent.WatchEnded(
@@ -223,7 +225,7 @@ final class ApiServerWatchSession implements AutoCloseable {
         } catch (RuntimeException failed) {
             // Only record the failure and stop sending heartbeats. The session then times out, and
             // its owner closes it.
-            heartbeatFailure = withCrdHint(IntentKind.FABRIC, failed);
+            heartbeatFailure = withCrdHint(IntentObjectKind.FABRIC, failed);
         } catch (InterruptedException interrupted) {
             // The session is closed, so no more heartbeats are needed.
         }
@@ -237,11 +239,11 @@ final class ApiServerWatchSession implements AutoCloseable {
     private boolean isMissingKindServed(int beats) {
         return missing.stream()
                 .filter(kind ->
-                        kind == IntentKind.CLUSTER_POLICY || beats % RECHECK_HEARTBEATS == 0)
+                        kind == IntentObjectKind.CLUSTER_POLICY || beats % RECHECK_HEARTBEATS == 0)
                 .anyMatch(this::isServed);
     }
 
-    private boolean isServed(IntentKind kind) {
+    private boolean isServed(IntentObjectKind kind) {
         try {
             inServedVersion(kind, client::currentVersion);
             return true;
@@ -265,7 +267,7 @@ final class ApiServerWatchSession implements AutoCloseable {
      * Replaces a 404 for a required kind with an error that explains how to install the CRDs. The
      * error has no cause, because users are shown only the root cause.
      */
-    private static RuntimeException withCrdHint(IntentKind kind, RuntimeException failed) {
+    private static RuntimeException withCrdHint(IntentObjectKind kind, RuntimeException failed) {
         return failed instanceof KubernetesClientException error && isNotFound(error)
                 ? new KubernetesClientException(
                         "the resource type %s is not installed; run 'selvedge upgrade', or apply the directory crds of the Helm chart"
@@ -273,7 +275,7 @@ final class ApiServerWatchSession implements AutoCloseable {
                 : failed;
     }
 
-    private CachedObject toCached(IntentKind kind, GenericKubernetesResource object) {
+    private CachedObject toCached(IntentObjectKind kind, GenericKubernetesResource object) {
         var name = name(kind, object);
         var annotations = orEmpty(object.getMetadata().getAnnotations());
         // Omit the UID, because the fabric identifies nodes by name and key. A node may have joined
@@ -287,26 +289,26 @@ final class ApiServerWatchSession implements AutoCloseable {
         if (kind.isNamespaced()) {
             metadata.put("namespace", object.getMetadata().getNamespace());
         }
-        if (kind == IntentKind.SERVICE_EXPORT) {
+        if (kind == IntentObjectKind.SERVICE_EXPORT) {
             // The oldest export wins a conflict.
             metadata.put("creationTimestamp", object.getMetadata().getCreationTimestamp());
         }
         var manifest = new LinkedHashMap<>(object.getAdditionalProperties());
         // The status is the largest part of a Node, and only its addresses and readiness are used.
         // The status of a Service contains its load balancer addresses.
-        if (kind != IntentKind.SERVICE
+        if (kind != IntentObjectKind.SERVICE
                 && manifest.remove("status") instanceof Map<?, ?> status
-                && kind == IntentKind.NODE) {
+                && kind == IntentObjectKind.NODE) {
             manifest.put("status", usedNodeStatus(status));
         }
-        if (kind == IntentKind.POD) {
+        if (kind == IntentObjectKind.POD) {
             // A pod's UID distinguishes it from an earlier pod with the same name.
             metadata.put("uid", Objects.requireNonNullElse(object.getMetadata().getUid(), ""));
-            var mirror = annotations.get(PodManifest.MIRROR_ANNOTATION);
+            var mirror = annotations.get(PodManifestParser.MIRROR_ANNOTATION);
             if (mirror != null) {
-                metadata.put("annotations", Map.of(PodManifest.MIRROR_ANNOTATION, mirror));
+                metadata.put("annotations", Map.of(PodManifestParser.MIRROR_ANNOTATION, mirror));
             }
-            manifest.putAll(PodManifest.usedFields(object.getAdditionalProperties()));
+            manifest.putAll(PodManifestParser.usedFields(object.getAdditionalProperties()));
         }
         manifest.put("apiVersion", kind.apiVersion());
         manifest.put("kind", kind.kindName());
@@ -317,35 +319,35 @@ final class ApiServerWatchSession implements AutoCloseable {
                 name,
                 version(object),
                 declared,
-                kind == IntentKind.FABRIC
+                kind == IntentObjectKind.FABRIC
                         ? annotations.getOrDefault(IntentCache.CONFIRM_ANNOTATION, "")
                         : "");
     }
 
-    private static DeclaredObjects.Snapshot read(
-            IntentKind kind,
+    private static IntentSourceReadResult.Snapshot read(
+            IntentObjectKind kind,
             String location,
             Map<String, Object> manifest,
             GenericKubernetesResource object) {
-        if ((kind == IntentKind.COMMUNITY
-                        || kind == IntentKind.CLUSTER
-                        || kind == IntentKind.SERVICE_EXPORT)
+        if ((kind == IntentObjectKind.COMMUNITY
+                        || kind == IntentObjectKind.CLUSTER
+                        || kind == IntentObjectKind.SERVICE_EXPORT)
                 && object.getMetadata().getDeletionTimestamp() != null) {
             // A finalizer delays the removal of the object, but must not preserve its access.
-            return new DeclaredObjects.Snapshot(List.of(), List.of());
+            return new IntentSourceReadResult.Snapshot(List.of(), List.of());
         }
         var declared = ManifestReader.read(location, manifest);
         if (declared.declarations().stream()
                 .anyMatch(
                         each -> each instanceof DeclaredObject.OfPod pod && pod.node().isEmpty())) {
-            return new DeclaredObjects.Snapshot(List.of(), List.of());
+            return new IntentSourceReadResult.Snapshot(List.of(), List.of());
         }
-        if (kind == IntentKind.FABRIC
+        if (kind == IntentObjectKind.FABRIC
                 && object.get("spec", "workloads", "arguments") instanceof Map<?, ?> arguments) {
-            return DeclaredObjects.Snapshot.concat(
+            return IntentSourceReadResult.Snapshot.concat(
                     List.of(declared, AgentAnnotationTranslator.check(location, arguments)));
         }
-        if (kind == IntentKind.NODE) {
+        if (kind == IntentObjectKind.NODE) {
             var metadata = object.getMetadata();
             var ignored =
                     AgentAnnotationTranslator.checkNode(
@@ -353,7 +355,7 @@ final class ApiServerWatchSession implements AutoCloseable {
                             metadata.getName(),
                             orEmpty(metadata.getLabels()).keySet(),
                             orEmpty(metadata.getAnnotations()));
-            return DeclaredObjects.Snapshot.concat(List.of(declared, ignored));
+            return IntentSourceReadResult.Snapshot.concat(List.of(declared, ignored));
         }
         return declared;
     }
@@ -374,7 +376,7 @@ final class ApiServerWatchSession implements AutoCloseable {
         return used;
     }
 
-    private static String name(IntentKind kind, GenericKubernetesResource object) {
+    private static String name(IntentObjectKind kind, GenericKubernetesResource object) {
         var metadata = object.getMetadata();
         return kind.isNamespaced()
                 ? metadata.getNamespace() + "/" + metadata.getName()
@@ -389,7 +391,8 @@ final class ApiServerWatchSession implements AutoCloseable {
         return texts == null ? Map.of() : texts;
     }
 
-    private void onEvent(IntentKind kind, Watcher.Action action, GenericKubernetesResource object) {
+    private void onEvent(
+            IntentObjectKind kind, Watcher.Action action, GenericKubernetesResource object) {
         var update =
                 switch (action) {
                     case ADDED, MODIFIED -> new WatchUpdate.Changed(toCached(kind, object));
@@ -403,7 +406,7 @@ final class ApiServerWatchSession implements AutoCloseable {
                     case ERROR -> null;
                 };
         if (update != null) {
-            events.add(new SessionEvent.Updated(kind, update));
+            events.add(new SessionEvent.WatchUpdateReceived(kind, update));
         }
     }
 }

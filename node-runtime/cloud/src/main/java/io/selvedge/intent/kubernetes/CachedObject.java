@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.kubernetes;
 
-import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentSourceReadResult;
 
 /**
  * A Kubernetes object as received from the API server.
@@ -13,4 +13,4 @@ import io.selvedge.intent.DeclaredObjects;
  *     is absent
  */
 public record CachedObject(
-        String name, long version, DeclaredObjects.Snapshot declared, String confirmation) {}
+        String name, long version, IntentSourceReadResult.Snapshot declared, String confirmation) {}

@@ -3,12 +3,12 @@
 package io.selvedge.intent.kubernetes;
 
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.DeclaredObjects.Rejection;
-import io.selvedge.intent.IndexedDeclarations;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.intent.IntentSourceReadResult;
+import io.selvedge.intent.IntentSourceReadResult.Rejection;
 import io.selvedge.intent.ManifestError;
-import io.selvedge.intent.RejectedChangeRestriction;
+import io.selvedge.intent.RejectedChangeAccessRemoval;
+import io.selvedge.intent.SortedDeclarationList;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.kubernetes.ObjectCache.SuspiciousChange;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
@@ -46,20 +46,20 @@ public final class IntentCache {
 
     private static final int MAX_LISTED_NAMES = 5;
 
-    private final Map<IntentKind, ObjectCache> kinds = new EnumMap<>(IntentKind.class);
-    private final Set<IntentKind> listed = new HashSet<>();
-    private final Set<IntentKind> denied = EnumSet.noneOf(IntentKind.class);
+    private final Map<IntentObjectKind, ObjectCache> kinds = new EnumMap<>(IntentObjectKind.class);
+    private final Set<IntentObjectKind> listed = new HashSet<>();
+    private final Set<IntentObjectKind> denied = EnumSet.noneOf(IntentObjectKind.class);
     private String confirmation = "";
 
     /** The objects of each kind that {@link #declarations} and {@link #problems} reflect. */
-    private final Map<IntentKind, PersistentSortedMap<String, ObjectCache.Entry>> indexed =
-            new EnumMap<>(IntentKind.class);
+    private final Map<IntentObjectKind, PersistentSortedMap<String, ObjectCache.Entry>> indexed =
+            new EnumMap<>(IntentObjectKind.class);
 
     /** The objects that have an anomaly or a rejection, by kind and name. */
-    private final Map<IntentKind, SortedMap<String, ObjectCache.Entry>> problems =
-            new EnumMap<>(IntentKind.class);
+    private final Map<IntentObjectKind, SortedMap<String, ObjectCache.Entry>> problems =
+            new EnumMap<>(IntentObjectKind.class);
 
-    private IndexedDeclarations declarations = IndexedDeclarations.EMPTY;
+    private SortedDeclarationList declarations = SortedDeclarationList.EMPTY;
 
     /**
      * Creates the cache.
@@ -70,7 +70,7 @@ public final class IntentCache {
      * @param limit supplies the limit for deletions of Nodes
      */
     public IntentCache(
-            Set<IntentKind> watchedKinds,
+            Set<IntentObjectKind> watchedKinds,
             Collection<DeclaredObject> before,
             long previousVersion,
             Supplier<BulkDeletionLimit> limit) {
@@ -80,7 +80,9 @@ public final class IntentCache {
                     new ObjectCache(
                             byName(kind, before),
                             previousVersion,
-                            kind == IntentKind.NODE ? limit.get() : BulkDeletionLimit.none()));
+                            kind == IntentObjectKind.NODE
+                                    ? limit.get()
+                                    : BulkDeletionLimit.none()));
             if (kind.isPolicy()) {
                 of(kind).requireObservedDeletion();
             }
@@ -88,7 +90,7 @@ public final class IntentCache {
     }
 
     private static Map<String, DeclaredObject> byName(
-            IntentKind kind, Collection<DeclaredObject> all) {
+            IntentObjectKind kind, Collection<DeclaredObject> all) {
         var prefix = kind.kindName() + " ";
         var objects = new HashMap<String, DeclaredObject>();
         for (var each : all) {
@@ -101,30 +103,30 @@ public final class IntentCache {
     }
 
     /** Returns whether the stored objects reflect every valid change and deletion of a kind. */
-    boolean matches(IntentKind kind, Collection<DeclaredObject> stored) {
+    boolean matches(IntentObjectKind kind, Collection<DeclaredObject> stored) {
         return of(kind).matches(byName(kind, stored));
     }
 
     /** See {@link ObjectCache#acceptedUpTo}. */
-    public void acceptedUpTo(IntentKind kind, long version) {
+    public void acceptedUpTo(IntentObjectKind kind, long version) {
         of(kind).acceptedUpTo(version);
     }
 
     /** Returns the version up to which all changes of a kind are accepted, or 0 if unknown. */
-    public long acceptedVersion(IntentKind kind) {
+    public long acceptedVersion(IntentObjectKind kind) {
         return of(kind).objects().values().stream().allMatch(each -> each.anomaly() == null)
                 ? version(kind)
                 : 0;
     }
 
     /** See {@link ObjectCache#replayVersion}. */
-    long replayVersion(IntentKind kind) {
+    long replayVersion(IntentObjectKind kind) {
         return of(kind).replayVersion();
     }
 
     /** Returns false if the Fabric certainly disables network policies. */
     boolean needsPods() {
-        var fabrics = of(IntentKind.FABRIC).objects().values();
+        var fabrics = of(IntentObjectKind.FABRIC).objects().values();
         return fabrics.isEmpty() || !fabrics.stream().allMatch(IntentCache::disablesPolicies);
     }
 
@@ -138,17 +140,17 @@ public final class IntentCache {
     }
 
     /** Stops waiting for a list of a kind that is not needed. Its cached objects remain. */
-    void skip(IntentKind kind) {
+    void skip(IntentObjectKind kind) {
         listed.add(kind);
         denied.remove(kind);
     }
 
     /** Returns the resource version up to which all objects of a kind are known. */
-    long version(IntentKind kind) {
+    long version(IntentObjectKind kind) {
         return of(kind).version();
     }
 
-    public void apply(IntentKind kind, WatchUpdate update, Instant now) {
+    public void apply(IntentObjectKind kind, WatchUpdate update, Instant now) {
         of(kind).apply(update, mayBeEmpty(kind), now);
         if (!kind.isSupported()) {
             // These objects have no effect, so there is no earlier state to protect.
@@ -177,11 +179,11 @@ public final class IntentCache {
      * a Node and the Service {@code kubernetes}. An API server without a Fabric, which is listed
      * first, may have lost all its data.
      */
-    private boolean mayBeEmpty(IntentKind kind) {
-        return kind != IntentKind.FABRIC
-                && kind != IntentKind.NODE
-                && kind != IntentKind.SERVICE
-                && of(IntentKind.FABRIC).objects().values().stream()
+    private boolean mayBeEmpty(IntentObjectKind kind) {
+        return kind != IntentObjectKind.FABRIC
+                && kind != IntentObjectKind.NODE
+                && kind != IntentObjectKind.SERVICE
+                && of(IntentObjectKind.FABRIC).objects().values().stream()
                         .anyMatch(fabric -> fabric.declared() != null);
     }
 
@@ -215,12 +217,12 @@ public final class IntentCache {
     }
 
     /**
-     * Returns the declarations and rejections of all objects, or {@link DeclaredObjects.Unreadable}
-     * until every kind has been listed.
+     * Returns the declarations and rejections of all objects, or {@link
+     * IntentSourceReadResult.Unreadable} until every kind has been listed.
      */
-    public DeclaredObjects declared() {
+    public IntentSourceReadResult declared() {
         if (listed.size() < kinds.size()) {
-            return new DeclaredObjects.Unreadable(
+            return new IntentSourceReadResult.Unreadable(
                     "not all resource kinds have been listed from the API server yet");
         }
         var rejections = new ArrayList<Rejection>();
@@ -238,11 +240,11 @@ public final class IntentCache {
             }
         }
         denied.forEach(kind -> rejections.add(denied(kind)));
-        return new DeclaredObjects.Snapshot(declarations, rejections);
+        return new IntentSourceReadResult.Snapshot(declarations, rejections);
     }
 
     /** Processes the changed objects of a kind, and returns all its objects that have problems. */
-    private SortedMap<String, ObjectCache.Entry> index(IntentKind kind) {
+    private SortedMap<String, ObjectCache.Entry> index(IntentObjectKind kind) {
         var before = indexed.getOrDefault(kind, PersistentSortedMap.empty());
         var now = of(kind).objects();
         var own = problems.computeIfAbsent(kind, _ -> new TreeMap<>());
@@ -272,7 +274,7 @@ public final class IntentCache {
                 : entry.declared().declarations();
     }
 
-    private static Rejection denied(IntentKind kind) {
+    private static Rejection denied(IntentObjectKind kind) {
         return new Rejection(
                 DeclaredObject.key(kind.kindName(), ""),
                 new SourceLocation(kind.plural(), 0, 0, "")
@@ -290,7 +292,7 @@ public final class IntentCache {
      * Rejects all objects of a kind that have the given anomaly. They share one error, because the
      * cause and the fix are the same.
      */
-    private List<Rejection> rejectionsFor(IntentKind kind, SuspiciousChange anomaly) {
+    private List<Rejection> rejectionsFor(IntentObjectKind kind, SuspiciousChange anomaly) {
         var objects = of(kind).objects();
         var names =
                 objects.entrySet().stream()
@@ -340,7 +342,7 @@ public final class IntentCache {
                         .as(ManifestError.Category.UNCONFIRMED);
         var restriction =
                 anomaly == SuspiciousChange.MASS_DELETION
-                        ? new RejectedChangeRestriction.NodeDeleted()
+                        ? new RejectedChangeAccessRemoval.NodeDeleted()
                         : null;
         return names.stream()
                 .map(name -> DeclaredObject.key(kind.kindName(), name))
@@ -377,7 +379,7 @@ public final class IntentCache {
                 : HexFormat.of().toHexDigits(anomalies.toString().hashCode());
     }
 
-    private ObjectCache of(IntentKind kind) {
+    private ObjectCache of(IntentObjectKind kind) {
         var cache = kinds.get(kind);
         if (cache == null) {
             throw new AssertionError(kind);

@@ -4,9 +4,9 @@ package io.selvedge.intent.kubernetes;
 
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSource;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.kubernetes.ApiServerWatchSession.SessionEvent;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.model.Backoff;
@@ -55,17 +55,19 @@ public final class KubernetesIntentSource implements IntentSource {
     private static final Duration WATCH_TIMEOUT = Duration.ofMinutes(10);
 
     /** The kinds that are not watched while the Fabric disables network policies. */
-    private static final Set<IntentKind> POD_KINDS = Set.of(IntentKind.NAMESPACE, IntentKind.POD);
+    private static final Set<IntentObjectKind> POD_KINDS =
+            Set.of(IntentObjectKind.NAMESPACE, IntentObjectKind.POD);
 
     private final KubeApiConnectionConfig access;
-    private final Set<IntentKind> kinds;
+    private final Set<IntentObjectKind> kinds;
     private final ObjectListener objects;
     private final AcceptedResourceVersionFile versionFile;
-    private final Function<List<IntentKind>, List<DeclaredObject>> stored;
+    private final Function<List<IntentObjectKind>, List<DeclaredObject>> stored;
     private final IntentCache cache;
 
     /** The stored accepted versions of the kinds whose rollback could lift isolation. */
-    private final Map<IntentKind, Long> storedVersions = new EnumMap<>(IntentKind.class);
+    private final Map<IntentObjectKind, Long> storedVersions =
+            new EnumMap<>(IntentObjectKind.class);
 
     private @Nullable Thread thread;
     private volatile boolean closing;
@@ -74,7 +76,7 @@ public final class KubernetesIntentSource implements IntentSource {
     private Instant lastContact = now(); // on the monotonic clock
     private @Nullable Instant lastContactTime;
     private long latestVersion;
-    private @Nullable DeclaredObjects lastPublished;
+    private @Nullable IntentSourceReadResult lastPublished;
 
     /**
      * Creates the source without connecting to the API server.
@@ -89,8 +91,8 @@ public final class KubernetesIntentSource implements IntentSource {
      */
     public KubernetesIntentSource(
             KubeApiConnectionConfig access,
-            Set<IntentKind> kinds,
-            Function<List<IntentKind>, List<DeclaredObject>> stored,
+            Set<IntentObjectKind> kinds,
+            Function<List<IntentObjectKind>, List<DeclaredObject>> stored,
             AcceptedResourceVersionFile versionFile,
             double maxRemovalFraction,
             ObjectListener objects) {
@@ -108,10 +110,12 @@ public final class KubernetesIntentSource implements IntentSource {
                         () -> new BulkDeletionLimit(maxRemovalFraction, Duration.ofMinutes(1)));
         // The versions describe the stored objects, so they are useless if those were lost.
         boolean hasStored =
-                before.stream().anyMatch(each -> IntentKind.isPolicyKey(each.key()))
+                before.stream().anyMatch(each -> IntentObjectKind.isPolicyKey(each.key()))
                         && before.stream().anyMatch(DeclaredObject.OfFabric.class::isInstance);
         for (var kind : kinds) {
-            if (kind.isPolicy() || kind == IntentKind.NAMESPACE || kind == IntentKind.FABRIC) {
+            if (kind.isPolicy()
+                    || kind == IntentObjectKind.NAMESPACE
+                    || kind == IntentObjectKind.FABRIC) {
                 long version = hasStored ? versionFile.of(kind).read() : 0;
                 storedVersions.put(kind, version);
                 cache.acceptedUpTo(kind, version);
@@ -120,13 +124,13 @@ public final class KubernetesIntentSource implements IntentSource {
     }
 
     @Override
-    public void start(Consumer<DeclaredObjects> listener) {
+    public void start(Consumer<IntentSourceReadResult> listener) {
         start(listener, HEARTBEAT_INTERVAL, WATCH_TIMEOUT, clock);
     }
 
     /** Starts the source with other intervals and another monotonic clock. */
     void start(
-            Consumer<DeclaredObjects> listener,
+            Consumer<IntentSourceReadResult> listener,
             Duration heartbeat,
             Duration watchTimeout,
             InstantSource monotonic) {
@@ -161,7 +165,7 @@ public final class KubernetesIntentSource implements IntentSource {
     }
 
     private void run(
-            Consumer<DeclaredObjects> listener, Duration heartbeat, Duration watchTimeout) {
+            Consumer<IntentSourceReadResult> listener, Duration heartbeat, Duration watchTimeout) {
         do {
             try (var session = new ApiServerWatchSession(access, objects)) {
                 follow(session, listener, heartbeat, watchTimeout);
@@ -185,11 +189,11 @@ public final class KubernetesIntentSource implements IntentSource {
      */
     private void follow(
             ApiServerWatchSession session,
-            Consumer<DeclaredObjects> listener,
+            Consumer<IntentSourceReadResult> listener,
             Duration heartbeat,
             Duration watchTimeout)
             throws InterruptedException {
-        var watched = EnumSet.noneOf(IntentKind.class);
+        var watched = EnumSet.noneOf(IntentObjectKind.class);
         for (var kind : kinds) {
             if (POD_KINDS.contains(kind) && !cache.needsPods()) {
                 cache.skip(kind);
@@ -270,7 +274,8 @@ public final class KubernetesIntentSource implements IntentSource {
 
     private void handle(SessionEvent event) {
         switch (event) {
-            case SessionEvent.Updated(var kind, var update) -> cache.apply(kind, update, now());
+            case SessionEvent.WatchUpdateReceived(var kind, var update) ->
+                    cache.apply(kind, update, now());
             case SessionEvent.WatchEnded(var cause) ->
                     throw new KubernetesClientException("a watch ended", cause);
             case SessionEvent.Heartbeat(var version) -> {
@@ -289,16 +294,17 @@ public final class KubernetesIntentSource implements IntentSource {
         }
     }
 
-    private void publish(DeclaredObjects declared, Consumer<DeclaredObjects> listener) {
+    private void publish(
+            IntentSourceReadResult declared, Consumer<IntentSourceReadResult> listener) {
         if (!closing && !declared.equals(lastPublished)) {
             listener.accept(declared);
             lastPublished = declared;
         }
     }
 
-    private DeclaredObjects unreadable(Throwable failed) {
+    private IntentSourceReadResult unreadable(Throwable failed) {
         var message = KubeApiConnectionConfig.describe(failed);
-        return new DeclaredObjects.Unreadable(
+        return new IntentSourceReadResult.Unreadable(
                 lastContactTime == null
                         ? "failed to read from the API server of %s: %s".formatted(access, message)
                         : "lost contact with the API server of %s (last response at %s): %s"

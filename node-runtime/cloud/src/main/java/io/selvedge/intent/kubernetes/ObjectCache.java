@@ -3,7 +3,7 @@
 package io.selvedge.intent.kubernetes;
 
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.model.PersistentSortedMap;
 import java.time.Duration;
 import java.time.Instant;
@@ -82,11 +82,11 @@ final class ObjectCache {
      */
     record Entry(
             long version,
-            DeclaredObjects.@Nullable Snapshot declared,
+            IntentSourceReadResult.@Nullable Snapshot declared,
             @Nullable SuspiciousChange anomaly) {
         private static Entry before(DeclaredObject declaration) {
             return new Entry(
-                    0, new DeclaredObjects.Snapshot(List.of(declaration), List.of()), null);
+                    0, new IntentSourceReadResult.Snapshot(List.of(declaration), List.of()), null);
         }
 
         boolean hasProblem() {
@@ -330,7 +330,7 @@ final class ObjectCache {
     }
 
     /** Returns the content of the declarations without their source locations. */
-    private static List<Object> contents(DeclaredObjects.@Nullable Snapshot declared) {
+    private static List<Object> contents(IntentSourceReadResult.@Nullable Snapshot declared) {
         return declared == null
                 ? List.of()
                 : declared.declarations().stream().map(DeclaredObject::content).toList();
@@ -367,7 +367,7 @@ final class ObjectCache {
     }
 
     private static boolean hasSameContent(
-            DeclaredObjects.Snapshot now, DeclaredObjects.@Nullable Snapshot before) {
+            IntentSourceReadResult.Snapshot now, IntentSourceReadResult.@Nullable Snapshot before) {
         return before != null
                 && (now.equals(before)
                         || (now.rejections().equals(before.rejections())

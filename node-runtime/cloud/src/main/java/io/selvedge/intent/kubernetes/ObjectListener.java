@@ -3,8 +3,8 @@
 package io.selvedge.intent.kubernetes;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Problem;
 import java.util.List;
@@ -21,29 +21,31 @@ public interface ObjectListener {
             new ObjectListener() {
                 @Override
                 public void onUpdate(
-                        IntentKind kind,
+                        IntentObjectKind kind,
                         GenericKubernetesResource object,
-                        DeclaredObjects.Snapshot declared) {}
+                        IntentSourceReadResult.Snapshot declared) {}
 
                 @Override
-                public void onDelete(IntentKind kind, String name) {}
+                public void onDelete(IntentObjectKind kind, String name) {}
             };
 
     /** Called when an object is listed, added or modified. */
     void onUpdate(
-            IntentKind kind, GenericKubernetesResource object, DeclaredObjects.Snapshot declared);
+            IntentObjectKind kind,
+            GenericKubernetesResource object,
+            IntentSourceReadResult.Snapshot declared);
 
     /**
      * Called when the API server reports a deletion. It is not called for objects that were deleted
      * while no watch was running.
      */
-    void onDelete(IntentKind kind, String name);
+    void onDelete(IntentObjectKind kind, String name);
 
     /**
      * Called after a complete list, with the names of all objects of the kind. Each object has just
      * been reported individually.
      */
-    default void onList(IntentKind kind, Set<String> names) {}
+    default void onList(IntentObjectKind kind, Set<String> names) {}
 
     /**
      * Returns the problems of nodes that only the raw objects show, by node name. Each message
@@ -64,19 +66,19 @@ public interface ObjectListener {
         return new ObjectListener() {
             @Override
             public void onUpdate(
-                    IntentKind kind,
+                    IntentObjectKind kind,
                     GenericKubernetesResource object,
-                    DeclaredObjects.Snapshot declared) {
+                    IntentSourceReadResult.Snapshot declared) {
                 both.forEach(each -> each.onUpdate(kind, object, declared));
             }
 
             @Override
-            public void onDelete(IntentKind kind, String name) {
+            public void onDelete(IntentObjectKind kind, String name) {
                 both.forEach(each -> each.onDelete(kind, name));
             }
 
             @Override
-            public void onList(IntentKind kind, Set<String> names) {
+            public void onList(IntentObjectKind kind, Set<String> names) {
                 both.forEach(each -> each.onList(kind, names));
             }
 

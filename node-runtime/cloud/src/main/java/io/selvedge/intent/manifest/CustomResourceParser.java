@@ -5,7 +5,7 @@ package io.selvedge.intent.manifest;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.DeclaredObject.Connector;
 import io.selvedge.intent.ManifestError;
-import io.selvedge.intent.RejectedChangeRestriction;
+import io.selvedge.intent.RejectedChangeAccessRemoval;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork.Cni;
@@ -81,7 +81,7 @@ final class CustomResourceParser {
      * none. Returns null if a misspelled field or a value of the wrong type hides the list, so that
      * a typing error does not disconnect all members.
      */
-    static @Nullable RejectedChangeRestriction listedMembers(YamlField document) {
+    static @Nullable RejectedChangeAccessRemoval listedMembers(YamlField document) {
         var listed = new HashSet<String>();
         try {
             if (document.get("metadata", "").find("deletionTimestamp") == null) {
@@ -94,7 +94,7 @@ final class CustomResourceParser {
         } catch (ManifestException _) {
             return null; // The caller already reports the first error of the Community.
         }
-        return new RejectedChangeRestriction.ReducedMembers(listed);
+        return new RejectedChangeAccessRemoval.ReducedMembers(listed);
     }
 
     /**
@@ -215,7 +215,7 @@ final class CustomResourceParser {
         for (var item : spec.items("podPools")) {
             pools.add(podPool(item));
         }
-        var remoteCidrs = RemoteRangeParser.remoteCidrs(spec.find("remoteCIDRs"));
+        var remoteCidrs = RemoteClusterCidrParser.remoteCidrs(spec.find("remoteCIDRs"));
         var policies = spec.find("networkPolicy");
         return new DeclaredObject.OfFabric(
                 ManifestValueParser.clusterName(name),
@@ -228,9 +228,9 @@ final class CustomResourceParser {
                 cni(spec.find("cloudCNI")),
                 nodeCidrs(spec.find("nodeCIDRs")),
                 remoteCidrs,
-                RemoteRangeParser.translationPool(spec.find("translationPool"), remoteCidrs),
+                RemoteClusterCidrParser.translationPool(spec.find("translationPool"), remoteCidrs),
                 ports,
-                FabricDnsManifest.parse(spec.find("dns")),
+                FabricDnsParser.parse(spec.find("dns")),
                 topology(spec.find("zone")),
                 topology(spec.find("region")),
                 policies == null || policies.allowOnly(Set.of("enabled")).flag("enabled", true),

@@ -4,12 +4,12 @@ package io.selvedge.intent.manifest;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.IndexedDeclarations;
 import io.selvedge.intent.IntentAssembler;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.SortedDeclarationList;
 import io.selvedge.model.InvertedIndex;
 import io.selvedge.model.PolicyIntent;
 import java.io.IOException;
@@ -101,7 +101,7 @@ public final class EffectiveIntentBuilder {
      *
      * @param declared the objects of the last successful {@link #update}
      */
-    public Set<String> unconfirmedKeys(DeclaredObjects.Snapshot declared) {
+    public Set<String> unconfirmedKeys(IntentSourceReadResult.Snapshot declared) {
         var keys = new HashSet<String>();
         if (mayHaveLostObjects()) {
             keys.add(LOST_OBJECTS);
@@ -129,7 +129,7 @@ public final class EffectiveIntentBuilder {
     }
 
     /** Returns the {@link #accepted} objects of some kinds, without visiting the others. */
-    public List<DeclaredObject> acceptedOfKinds(List<IntentKind> kinds) {
+    public List<DeclaredObject> acceptedOfKinds(List<IntentObjectKind> kinds) {
         return lastGood.ofKinds(kinds);
     }
 
@@ -138,7 +138,7 @@ public final class EffectiveIntentBuilder {
      * source. Its network policies are unknown unless they and their pods were stored intact.
      */
     public IntentResult stored(String source) {
-        var result = preview(source, new DeclaredObjects.Snapshot(accepted(), List.of()));
+        var result = preview(source, new IntentSourceReadResult.Snapshot(accepted(), List.of()));
         if (result instanceof IntentResult.Loaded(var intent, var errors, var good)) {
             var policies = intent.policies();
             boolean isIncomplete =
@@ -162,7 +162,7 @@ public final class EffectiveIntentBuilder {
      * @throws IOException if the accepted objects cannot be stored, in which case the change must
      *     not be applied
      */
-    public IntentResult update(String source, DeclaredObjects.Snapshot declared)
+    public IntentResult update(String source, IntentSourceReadResult.Snapshot declared)
             throws IOException {
         var result = preview(source, declared);
         if (result instanceof IntentResult.Loaded(_, _, var good)) {
@@ -179,10 +179,11 @@ public final class EffectiveIntentBuilder {
     }
 
     /** Assembles the intent like {@link #update}, but stores nothing. */
-    public IntentResult preview(String source, DeclaredObjects declared) {
+    public IntentResult preview(String source, IntentSourceReadResult declared) {
         return switch (declared) {
-            case DeclaredObjects.Unreadable(var reason) -> new IntentResult.Unreadable(reason);
-            case DeclaredObjects.Snapshot whole -> assemble(source, whole);
+            case IntentSourceReadResult.Unreadable(var reason) ->
+                    new IntentResult.Unreadable(reason);
+            case IntentSourceReadResult.Snapshot whole -> assemble(source, whole);
         };
     }
 
@@ -191,18 +192,18 @@ public final class EffectiveIntentBuilder {
      * objects do not fall back to an earlier valid version.
      */
     public static IntentResult assembleWithoutFallback(
-            String source, DeclaredObjects.Snapshot declared, HostResolver resolver) {
+            String source, IntentSourceReadResult.Snapshot declared, HostResolver resolver) {
         var hosts = declared.declarations().stream().flatMap(DeclaredObject::hosts).toList();
         var addresses = resolver.resolveAll(hosts, new TreeMap<>());
         return IntentAssembler.assemble(source, declared, LastGoodObjects.EMPTY.with(addresses));
     }
 
-    private IntentResult assemble(String source, DeclaredObjects.Snapshot declared) {
-        var hosts = new TreeSet<>(acceptedHosts.terms(lastGood.ofKind(IntentKind.NODE)));
-        var others = new ArrayList<>(lastGood.ofKinds(List.of(IntentKind.FABRIC)));
-        if (declared.declarations() instanceof IndexedDeclarations) {
-            hosts.addAll(declaredHosts.terms(declared.byTitle(IntentKind.NODE)));
-            others.addAll(declared.ofKinds(List.of(IntentKind.FABRIC)));
+    private IntentResult assemble(String source, IntentSourceReadResult.Snapshot declared) {
+        var hosts = new TreeSet<>(acceptedHosts.terms(lastGood.ofKind(IntentObjectKind.NODE)));
+        var others = new ArrayList<>(lastGood.ofKinds(List.of(IntentObjectKind.FABRIC)));
+        if (declared.declarations() instanceof SortedDeclarationList) {
+            hosts.addAll(declaredHosts.terms(declared.byTitle(IntentObjectKind.NODE)));
+            others.addAll(declared.ofKinds(List.of(IntentObjectKind.FABRIC)));
         } else {
             others.addAll(declared.declarations());
         }
@@ -220,7 +221,7 @@ public final class EffectiveIntentBuilder {
      * not omitted.
      */
     private static boolean dropsObject(
-            String source, DeclaredObjects.Snapshot declared, LastGoodObjects last) {
+            String source, IntentSourceReadResult.Snapshot declared, LastGoodObjects last) {
         return !(IntentAssembler.assemble(source, declared, last)
                         instanceof IntentResult.Loaded(_, _, var good))
                 || declared.rejections().stream()

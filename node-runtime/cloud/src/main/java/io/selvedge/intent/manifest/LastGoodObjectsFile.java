@@ -3,7 +3,7 @@
 package io.selvedge.intent.manifest;
 
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.json.JsonCodec;
 import io.selvedge.model.IpAddress;
@@ -97,7 +97,7 @@ public final class LastGoodObjectsFile {
                     } else {
                         var object =
                                 ManifestReader.declaration(
-                                        new ManifestObject(
+                                        new UnvalidatedManifestObject(
                                                 manifest.asDocumentOf(change.text("file"))),
                                         change.flag("kubernetes", false),
                                         _ -> {});
@@ -165,7 +165,7 @@ public final class LastGoodObjectsFile {
     private static Stream<String> changes(
             LastGoodObjects before, LastGoodObjects now, boolean forPolicies) {
         return now.changedKeys(before).stream()
-                .filter(key -> IntentKind.isPolicyKey(key) == forPolicies)
+                .filter(key -> IntentObjectKind.isPolicyKey(key) == forPolicies)
                 .filter(key -> !change(before, key).equals(change(now, key)))
                 .map(key -> change(now, key));
     }

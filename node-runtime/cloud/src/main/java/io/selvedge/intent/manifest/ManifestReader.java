@@ -3,11 +3,11 @@
 package io.selvedge.intent.manifest;
 
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.DeclaredObjects.Rejection;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.intent.IntentSourceReadResult;
+import io.selvedge.intent.IntentSourceReadResult.Rejection;
 import io.selvedge.intent.ManifestError;
-import io.selvedge.intent.RejectedChangeRestriction;
+import io.selvedge.intent.RejectedChangeAccessRemoval;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.model.DidYouMean;
 import java.util.ArrayList;
@@ -24,12 +24,13 @@ import org.jspecify.annotations.Nullable;
 public final class ManifestReader {
     private ManifestReader() {}
 
-    public static DeclaredObjects.Snapshot read(String file, String text) {
+    public static IntentSourceReadResult.Snapshot read(String file, String text) {
         return read(file, text, false);
     }
 
     /** Parses a file whose objects are meant for a Kubernetes API server, or for a directory. */
-    public static DeclaredObjects.Snapshot read(String file, String text, boolean fromKubernetes) {
+    public static IntentSourceReadResult.Snapshot read(
+            String file, String text, boolean fromKubernetes) {
         var declarations = new ArrayList<DeclaredObject>();
         var rejections = new ArrayList<Rejection>();
         var documents = new AtomicInteger();
@@ -42,7 +43,7 @@ public final class ManifestReader {
                         read(document, fromKubernetes, declarations, rejections);
                     });
         } catch (ManifestException notYaml) {
-            return new DeclaredObjects.Snapshot(
+            return new IntentSourceReadResult.Snapshot(
                     List.of(), List.of(new Rejection("", notYaml.error())));
         }
         if (documents.get() == 0) {
@@ -57,9 +58,11 @@ public final class ManifestReader {
                     new Rejection(
                             "",
                             error,
-                            text.isBlank() ? null : new RejectedChangeRestriction.FileFullyRead()));
+                            text.isBlank()
+                                    ? null
+                                    : new RejectedChangeAccessRemoval.FileFullyRead()));
         }
-        return new DeclaredObjects.Snapshot(declarations, rejections);
+        return new IntentSourceReadResult.Snapshot(declarations, rejections);
     }
 
     /**
@@ -67,11 +70,11 @@ public final class ManifestReader {
      *
      * @param location the name that errors use for the object
      */
-    public static DeclaredObjects.Snapshot read(String location, Map<String, ?> object) {
+    public static IntentSourceReadResult.Snapshot read(String location, Map<String, ?> object) {
         var declarations = new ArrayList<DeclaredObject>();
         var rejections = new ArrayList<Rejection>();
         read(YamlField.of(location, object), true, declarations, rejections);
-        return new DeclaredObjects.Snapshot(declarations, rejections);
+        return new IntentSourceReadResult.Snapshot(declarations, rejections);
     }
 
     private static void read(
@@ -80,7 +83,7 @@ public final class ManifestReader {
             List<DeclaredObject> declarations,
             List<Rejection> rejections) {
         try {
-            for (var object : ManifestObject.of(document)) {
+            for (var object : UnvalidatedManifestObject.of(document)) {
                 try {
                     declarations.add(
                             declaration(
@@ -97,9 +100,10 @@ public final class ManifestReader {
     }
 
     /** Returns the part of an invalid object that removes access, or null if there is none. */
-    private static @Nullable RejectedChangeRestriction restriction(ManifestObject object) {
+    private static @Nullable RejectedChangeAccessRemoval restriction(
+            UnvalidatedManifestObject object) {
         if (object.key().isEmpty()) {
-            return new RejectedChangeRestriction.FileFullyRead();
+            return new RejectedChangeAccessRemoval.FileFullyRead();
         }
         return switch (object.kind()) {
             case "Community" -> CustomResourceParser.listedMembers(object.fields());
@@ -109,19 +113,20 @@ public final class ManifestReader {
         };
     }
 
-    private static @Nullable RejectedChangeRestriction invalidPolicy(ManifestObject object) {
+    private static @Nullable RejectedChangeAccessRemoval invalidPolicy(
+            UnvalidatedManifestObject object) {
         var kind =
                 object.kind().equals("NetworkPolicy")
-                        ? IntentKind.POLICY
-                        : IntentKind.CLUSTER_POLICY;
+                        ? IntentObjectKind.POLICY
+                        : IntentObjectKind.CLUSTER_POLICY;
         var substitute = PolicyManifestParser.substitute(object.fields(), kind.isNamespaced());
         return substitute == null || isOfOtherGroup(object, kind)
                 ? null
-                : new RejectedChangeRestriction.InvalidPolicy(substitute);
+                : new RejectedChangeAccessRemoval.InvalidPolicy(substitute);
     }
 
     /** Returns whether another API, such as Calico's, uses the name of the kind for this object. */
-    private static boolean isOfOtherGroup(ManifestObject object, IntentKind kind) {
+    private static boolean isOfOtherGroup(UnvalidatedManifestObject object, IntentObjectKind kind) {
         var group = kind.apiVersion().substring(0, kind.apiVersion().indexOf('/'));
         try {
             return !object.apiVersion().text().startsWith(group);
@@ -137,7 +142,9 @@ public final class ManifestReader {
      *     is accepted
      */
     static DeclaredObject declaration(
-            ManifestObject object, boolean fromKubernetes, Consumer<ManifestError> onIgnored)
+            UnvalidatedManifestObject object,
+            boolean fromKubernetes,
+            Consumer<ManifestError> onIgnored)
             throws ManifestException {
         var fields = object.fields();
         var apiVersion = object.apiVersion();
@@ -149,9 +156,9 @@ public final class ManifestReader {
                 UnsupportedServiceFields.checkEndpointSlice(fields.unrecorded(), onIgnored);
                 yield ServiceManifestParser.endpoints(fields);
             }
-            case ServiceExportManifest.API_VERSION + " ServiceExport",
-                    ServiceExportManifest.ALPHA_API_VERSION + " ServiceExport" ->
-                    ServiceExportManifest.read(fields);
+            case ServiceExportParser.API_VERSION + " ServiceExport",
+                    ServiceExportParser.ALPHA_API_VERSION + " ServiceExport" ->
+                    ServiceExportParser.read(fields);
             case "fabedge.io/v1alpha1 Community" -> CustomResourceParser.community(fields);
             case "fabedge.io/v1alpha1 Cluster" -> CustomResourceParser.cluster(fields);
             case "selvedge.io/v1alpha1 Fabric" ->
@@ -160,10 +167,10 @@ public final class ManifestReader {
             case "networking.k8s.io/v1 NetworkPolicy" ->
                     PolicyManifestParser.read(fields, true, onIgnored);
             case "policy.networking.k8s.io/v1beta1 ClusterNetworkPolicy",
-                    IntentKind.ALPHA_CLUSTER_POLICY + " ClusterNetworkPolicy" ->
+                    IntentObjectKind.ALPHA_CLUSTER_POLICY + " ClusterNetworkPolicy" ->
                     PolicyManifestParser.read(fields, false, onIgnored);
-            case "v1 Namespace" -> PodManifest.namespace(fields);
-            case "v1 Pod" -> PodManifest.pod(fields);
+            case "v1 Namespace" -> PodManifestParser.namespace(fields);
+            case "v1 Pod" -> PodManifestParser.pod(fields);
             case "selvedge.io/v1alpha1 Lab" -> CustomResourceParser.lab(fields);
             case "crd.projectcalico.org/v1 IPAMBlock" -> CalicoManifestParser.block(fields);
             case "crd.projectcalico.org/v1 IPPool" -> CalicoManifestParser.pool(fields);
@@ -172,8 +179,8 @@ public final class ManifestReader {
     }
 
     /** Returns the error for an object of a kind that Selvedge knows but does not implement. */
-    private static ManifestException unsupported(IntentKind kind, YamlField field) {
-        return kind == IntentKind.GLOBAL_SERVICE
+    private static ManifestException unsupported(IntentObjectKind kind, YamlField field) {
+        return kind == IntentObjectKind.GLOBAL_SERVICE
                 ? field.fault(
                         "a GlobalService that Selvedge did not create is not supported, so no DNS name"
                                 + " or endpoint is served for this object",
@@ -188,13 +195,14 @@ public final class ManifestReader {
 
     private static ManifestException unknown(YamlField apiVersion, YamlField kind)
             throws ManifestException {
-        var known = IntentKind.ofTitle(kind.text());
+        var known = IntentObjectKind.ofTitle(kind.text());
         if (known != null && !known.isSupported()) {
             return unsupported(known, kind);
         }
-        var expected = ManifestObject.KINDS.get(kind.text());
+        var expected = UnvalidatedManifestObject.KINDS.get(kind.text());
         if (expected == null) {
-            var suggestions = DidYouMean.suggestions(kind.text(), ManifestObject.KINDS.keySet());
+            var suggestions =
+                    DidYouMean.suggestions(kind.text(), UnvalidatedManifestObject.KINDS.keySet());
             var error =
                     kind.fault(
                                     "kind '%s' of %s is not supported by Selvedge"

@@ -5,10 +5,10 @@ package io.selvedge.intent.manifest;
 import io.selvedge.intent.DeclaredObject;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.ManifestError;
-import io.selvedge.intent.RejectedChangeRestriction;
+import io.selvedge.intent.RejectedChangeAccessRemoval;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.DidYouMean;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
@@ -92,8 +92,8 @@ public final class NodeManifestParser {
                         ValueWithLocation.values(podCidrs),
                         publicAddresses.addresses(),
                         new TreeSet<>(),
-                        new CloudToEdgePolicy(
-                                isDenied(labels.find(CloudToEdgePolicy.LABEL)),
+                        new CloudToEdgeAccess(
+                                isDenied(labels.find(CloudToEdgeAccess.LABEL)),
                                 new TreeSet<>(internalAddresses(document.find("status")))),
                         publicAddresses.port());
         var tunnels =
@@ -136,17 +136,17 @@ public final class NodeManifestParser {
      * Reads the readiness and the labels that control access from an invalid Node. Other labels are
      * not read, because they may be the invalid part. Labels that cannot be read grant no access.
      */
-    static RejectedChangeRestriction accessLabels(YamlField document) {
+    static RejectedChangeAccessRemoval accessLabels(YamlField document) {
         try {
             var labels = document.get("metadata", "").find("labels");
             var fields = labels == null ? Map.<String, YamlField>of() : labels.fields();
-            var cloud = fields.get(CloudToEdgePolicy.LABEL);
-            return new RejectedChangeRestriction.NodeLabels(
+            var cloud = fields.get(CloudToEdgeAccess.LABEL);
+            return new RejectedChangeAccessRemoval.NodeLabels(
                     cloud != null && !(cloud.isText() && cloud.text().equals("true")),
                     fields.containsKey(IntentAssembler.RELAY_LABEL),
                     isReadinessUnknown(document.find("status")));
         } catch (ManifestException _) {
-            return new RejectedChangeRestriction.NodeLabels(true, false, false);
+            return new RejectedChangeAccessRemoval.NodeLabels(true, false, false);
         }
     }
 
@@ -191,7 +191,8 @@ public final class NodeManifestParser {
                         new ValueWithLocation<>(uid.text(), uid.location()));
     }
 
-    private static SortedSet<Role> roles(YamlField.StringMap labels) throws ManifestException {
+    private static SortedSet<Role> roles(YamlField.ReadTrackingStringMap labels)
+            throws ManifestException {
         boolean edge = labels.find(EDGE) != null;
         var connector = labels.find(IntentAssembler.CONNECTOR_LABEL);
         if (!edge && connector == null) {
@@ -268,13 +269,14 @@ public final class NodeManifestParser {
     }
 
     private static PublicAddresses publicAddresses(
-            YamlField.StringMap annotations, Consumer<ManifestError> onIgnored)
+            YamlField.ReadTrackingStringMap annotations, Consumer<ManifestError> onIgnored)
             throws ManifestException {
         var annotation = annotations.find(PUBLIC_ADDRESSES);
         return PublicAddresses.of(annotation == null ? List.of() : List.of(annotation), onIgnored);
     }
 
-    private static String label(YamlField.StringMap labels, String key) throws ManifestException {
+    private static String label(YamlField.ReadTrackingStringMap labels, String key)
+            throws ManifestException {
         var label = labels.find(key);
         return label == null ? "" : ManifestValueParser.labelValue(label);
     }

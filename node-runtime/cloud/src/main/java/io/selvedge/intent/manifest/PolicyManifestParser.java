@@ -3,7 +3,7 @@
 package io.selvedge.intent.manifest;
 
 import io.selvedge.intent.DeclaredObject.OfPolicy;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.PolicySizeLimit;
 import io.selvedge.model.Cidr;
@@ -98,7 +98,7 @@ final class PolicyManifestParser {
         metadata = document.get("metadata", "metadata: { name: deny-all }");
         metadata.allowOnly(METADATA_FIELDS);
         name = metadata.get("name", "name: deny-all");
-        namespace = isNamespaced ? ManifestObject.namespace(metadata) : "";
+        namespace = isNamespaced ? UnvalidatedManifestObject.namespace(metadata) : "";
     }
 
     /** Parses a policy. Warnings are reported only if the policy is valid. */
@@ -134,7 +134,7 @@ final class PolicyManifestParser {
                 return null;
             }
             // The substitute is parsed from a manifest of its own, so that it can be stored.
-            var kind = isNamespaced ? IntentKind.POLICY : IntentKind.CLUSTER_POLICY;
+            var kind = isNamespaced ? IntentObjectKind.POLICY : IntentObjectKind.CLUSTER_POLICY;
             var annotations = YamlField.of("", Map.of(SUBSTITUTE, "true"));
             var manifest =
                     YamlField.of(
@@ -148,7 +148,8 @@ final class PolicyManifestParser {
                                             fields))
                             .with("metadata", parser.metadata.with("annotations", annotations));
             return (OfPolicy)
-                    ManifestReader.declaration(new ManifestObject(manifest), false, _ -> {});
+                    ManifestReader.declaration(
+                            new UnvalidatedManifestObject(manifest), false, _ -> {});
         } catch (ManifestException _) {
             return null; // The caller already reports the first error of the policy.
         }
@@ -165,7 +166,7 @@ final class PolicyManifestParser {
                 hasUnknownField && spec.find("policyTypes") == null
                         ? DIRECTIONS.keySet()
                         : orElse(() -> policyTypes(spec), DIRECTIONS.keySet());
-        var _ = LabelManifest.selector(selector);
+        var _ = LabelAndSelectorParser.selector(selector);
         return Map.of(
                 "podSelector",
                 selector == null ? Map.of() : selector.usedValue(),
@@ -257,7 +258,7 @@ final class PolicyManifestParser {
                 namespace,
                 ManifestValueParser.name(name),
                 0,
-                PodSelector.inNamespace(namespace, LabelManifest.selector(podSelector)),
+                PodSelector.inNamespace(namespace, LabelAndSelectorParser.selector(podSelector)),
                 rules);
     }
 
@@ -299,11 +300,12 @@ final class PolicyManifestParser {
         if (block != null) {
             return ipBlock(block);
         }
-        return new Peer.Pods(
+        return new Peer.PodSelectorPeer(
                 namespaces == null
-                        ? PodSelector.inNamespace(namespace, LabelManifest.selector(pods))
+                        ? PodSelector.inNamespace(namespace, LabelAndSelectorParser.selector(pods))
                         : new PodSelector(
-                                LabelManifest.selector(namespaces), LabelManifest.selector(pods)));
+                                LabelAndSelectorParser.selector(namespaces),
+                                LabelAndSelectorParser.selector(pods)));
     }
 
     private static Peer ipBlock(YamlField block) throws ManifestException {
@@ -319,7 +321,7 @@ final class PolicyManifestParser {
             }
             exceptions.add(except);
         }
-        return new Peer.Network(cidr, exceptions);
+        return new Peer.CidrPeer(cidr, exceptions);
     }
 
     private static Port port(YamlField item) throws ManifestException {
@@ -333,8 +335,8 @@ final class PolicyManifestParser {
             throw end.fault("needs a numeric port", "set port to the first number of the range");
         }
         return port == null
-                ? new Port.Range(protocol, 0, MAX_PORT)
-                : new Port.Named(protocol, portName(port));
+                ? new Port.NumericPortRange(protocol, 0, MAX_PORT)
+                : new Port.NamedContainerPort(protocol, portName(port));
     }
 
     private static Port range(TransportProtocol protocol, YamlField first, YamlField last)
@@ -342,7 +344,7 @@ final class PolicyManifestParser {
         if (portNumber(first) > portNumber(last)) {
             throw last.fault("is less than the first port", "swap the two ports");
         }
-        return new Port.Range(protocol, first.number(), last.number());
+        return new Port.NumericPortRange(protocol, first.number(), last.number());
     }
 
     /** Returns the {@code protocol} of a port, which is TCP by default. */
@@ -422,12 +424,12 @@ final class PolicyManifestParser {
             throws ManifestException {
         var field = parent.get(fieldName, fieldName + ": {}");
         if (fieldName.equals("namespaces")) {
-            return new PodSelector(LabelManifest.selector(field), LabelSelector.ALL);
+            return new PodSelector(LabelAndSelectorParser.selector(field), LabelSelector.ALL);
         }
         field.allowOnly(Set.of("namespaceSelector", "podSelector"));
         return new PodSelector(
-                LabelManifest.selector(field.find("namespaceSelector")),
-                LabelManifest.selector(field.get("podSelector", "podSelector: {}")));
+                LabelAndSelectorParser.selector(field.find("namespaceSelector")),
+                LabelAndSelectorParser.selector(field.get("podSelector", "podSelector: {}")));
     }
 
     private Rule clusterRule(YamlField rule, Direction direction) throws ManifestException {
@@ -472,13 +474,13 @@ final class PolicyManifestParser {
         // The API server removes a field that its CRD lacks, which leaves an empty peer.
         var field = fields.isEmpty() ? "unknown" : fields.getFirst();
         if (field.equals("namespaces") || field.equals("pods")) {
-            return List.of(new Peer.Pods(selector(peer, field)));
+            return List.of(new Peer.PodSelectorPeer(selector(peer, field)));
         }
         if (field.equals("networks") && direction == Direction.EGRESS) {
             var networks = new ArrayList<Peer>();
             for (var item : notEmpty(peer.get(field, "networks: [10.0.0.0/8]"))) {
                 networks.add(
-                        new Peer.Network(ManifestValueParser.lenientCidr(item), new TreeSet<>()));
+                        new Peer.CidrPeer(ManifestValueParser.lenientCidr(item), new TreeSet<>()));
             }
             return networks;
         }
@@ -493,19 +495,19 @@ final class PolicyManifestParser {
                                                         : "this rule denies all traffic"),
                                 "use namespaces, pods or, for egress, networks"));
         return List.of(
-                new Peer.Unsupported(FIELD_NAME.matcher(field).matches() ? field : "unknown"));
+                new Peer.UnsupportedPeer(FIELD_NAME.matcher(field).matches() ? field : "unknown"));
     }
 
     private static Port clusterPort(YamlField item) throws ManifestException {
         var fieldName = onlyField(item, Set.of("tcp", "udp", "sctp", "destinationNamedPort"));
         var field = item.get(fieldName, "tcp: { destinationPort: { number: 80 } }");
         if (fieldName.equals("destinationNamedPort")) {
-            return new Port.Named(null, portName(field));
+            return new Port.NamedContainerPort(null, portName(field));
         }
         var protocol = TransportProtocol.valueOf(fieldName.toUpperCase(Locale.ROOT));
         var port = field.allowOnly(Set.of("destinationPort")).find("destinationPort");
         if (port == null) {
-            return new Port.Range(protocol, 0, MAX_PORT);
+            return new Port.NumericPortRange(protocol, 0, MAX_PORT);
         }
         if (onlyField(port, Set.of("number", "range")).equals("number")) {
             var number = port.get("number", "number: 80");

@@ -111,7 +111,7 @@ final class ServiceManifestParser {
                         null);
         return new DeclaredObject.OfService(
                 new ServiceSpec(
-                        ManifestObject.namespace(metadata),
+                        UnvalidatedManifestObject.namespace(metadata),
                         ManifestValueParser.name(name),
                         addresses.stream().map(ValueWithLocation::value).toList(),
                         ports,
@@ -127,7 +127,7 @@ final class ServiceManifestParser {
                     case "PreferSameZone", "PreferClose" -> TopologyLevel.ZONE;
                     default -> TopologyLevel.ALL;
                 },
-                ServiceExportManifest.exportable(spec, addresses.isEmpty()),
+                ServiceExportParser.exportable(spec, addresses.isEmpty()),
                 document.usedManifest());
     }
 
@@ -262,7 +262,7 @@ final class ServiceManifestParser {
     static DeclaredObject endpoints(YamlField document) throws ManifestException {
         var metadata = document.get("metadata", "metadata: { namespace: shop, name: till-1 }");
         var name = metadata.get("name", "name: till-1");
-        var namespace = ManifestObject.namespace(metadata);
+        var namespace = UnvalidatedManifestObject.namespace(metadata);
         var labels = metadata.find("labels");
         var service = labels == null ? "" : labels.text(SERVICE_NAME);
         return new DeclaredObject.OfEndpointSlice(

@@ -380,13 +380,14 @@ public record YamlField(String file, String path, Node node, Set<String> used) {
     }
 
     /** Returns the string map of the named child, for a caller that needs only some entries. */
-    StringMap stringMap(String name) throws ManifestException {
+    ReadTrackingStringMap stringMap(String name) throws ManifestException {
         var field = find(name);
-        return new StringMap(field == null ? Map.of() : field.unrecorded().texts(), used);
+        return new ReadTrackingStringMap(
+                field == null ? Map.of() : field.unrecorded().texts(), used);
     }
 
     /** Labels or annotations, of which only those that are looked up count as read. */
-    record StringMap(Map<String, ValueWithLocation<String>> all, Set<String> used) {
+    record ReadTrackingStringMap(Map<String, ValueWithLocation<String>> all, Set<String> used) {
         @Nullable ValueWithLocation<String> find(String key) {
             var value = all.get(key);
             if (value != null) {

@@ -141,7 +141,7 @@ public final class KubeApiClient implements AutoCloseable {
             BiConsumer<Watcher.Action, GenericKubernetesResource> onEvent,
             Consumer<WatcherException> onEnd) {
         watches.add(
-                new RenewingWatch(
+                new ResumingWatch(
                         (from, events, end) -> openWatch(kind, from, timeout, events, end),
                         version,
                         timeout,

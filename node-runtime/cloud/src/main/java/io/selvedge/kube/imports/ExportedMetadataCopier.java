@@ -40,7 +40,7 @@ final class ExportedMetadataCopier {
     private ExportedMetadataCopier() {}
 
     /** Adds the permitted labels and annotations to an object, and records their keys in it. */
-    static void copy(PlannedServiceImport.Properties from, ObjectNode object) {
+    static void copy(PlannedServiceImport.MergedExportProperties from, ObjectNode object) {
         copy(LABELS, from.labels(), object);
         copy(ANNOTATIONS, from.annotations(), object);
     }
@@ -75,7 +75,7 @@ final class ExportedMetadataCopier {
     }
 
     /** Returns a clause that names the omitted keys, or an empty string if there are none. */
-    static String describeOmitted(PlannedServiceImport.Properties properties) {
+    static String describeOmitted(PlannedServiceImport.MergedExportProperties properties) {
         var keys =
                 Stream.concat(
                                 properties.labels().keySet().stream(),

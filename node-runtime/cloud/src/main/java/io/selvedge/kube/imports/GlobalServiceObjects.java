@@ -10,7 +10,7 @@ import io.selvedge.imports.DerivedService;
 import io.selvedge.imports.ImportedGlobalService;
 import io.selvedge.imports.ImportedGlobalService.Exporter;
 import io.selvedge.imports.ImportedGlobalService.Problem;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.ServiceSpec;
@@ -57,7 +57,8 @@ final class GlobalServiceObjects {
         status(global.putObject("status"), service);
         service.derived().forEach(derived -> objects.putAll(of(derived)));
         objects.values()
-                .forEach(object -> labels(object).put(IntentKind.IMPORT_LABEL, service.name()));
+                .forEach(object ->
+                        labels(object).put(IntentObjectKind.IMPORT_LABEL, service.name()));
         return objects;
     }
 
@@ -330,7 +331,8 @@ final class GlobalServiceObjects {
     /** Returns the ServiceImport that an EndpointSlice belongs to, or else its Service. */
     static ImportObjectKey ownerOf(JsonNode slice) {
         var service = serviceOf(slice);
-        var imported = slice.at("/metadata/labels").path(IntentKind.MCS_SERVICE_LABEL).asText("");
+        var imported =
+                slice.at("/metadata/labels").path(IntentObjectKind.MCS_SERVICE_LABEL).asText("");
         return imported.isEmpty()
                 ? service
                 : new ImportObjectKey(

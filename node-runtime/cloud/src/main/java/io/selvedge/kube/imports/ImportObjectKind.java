@@ -3,15 +3,15 @@
 package io.selvedge.kube.imports;
 
 import io.selvedge.intent.ApiKind;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import org.jspecify.annotations.Nullable;
 
 /** A kind of Kubernetes object that is written for global services, in the order of writing. */
 enum ImportObjectKind implements ApiKind {
-    SERVICE(IntentKind.SERVICE),
-    SLICE(IntentKind.ENDPOINTS),
-    GLOBAL_SERVICE(IntentKind.GLOBAL_SERVICE),
-    SERVICE_IMPORT(IntentKind.SERVICE_EXPORT.apiVersion(), "ServiceImport", "serviceimports");
+    SERVICE(IntentObjectKind.SERVICE),
+    SLICE(IntentObjectKind.ENDPOINTS),
+    GLOBAL_SERVICE(IntentObjectKind.GLOBAL_SERVICE),
+    SERVICE_IMPORT(IntentObjectKind.SERVICE_EXPORT.apiVersion(), "ServiceImport", "serviceimports");
 
     static final String MANAGED_BY_LABEL = "app.kubernetes.io/managed-by";
     static final String MANAGER = "selvedge-imports";
@@ -20,7 +20,7 @@ enum ImportObjectKind implements ApiKind {
     private final String kindName;
     private final String plural;
 
-    ImportObjectKind(IntentKind kind) {
+    ImportObjectKind(IntentObjectKind kind) {
         this(kind.apiVersion(), kind.kindName(), kind.plural());
     }
 
@@ -37,7 +37,7 @@ enum ImportObjectKind implements ApiKind {
 
     @Override
     public @Nullable String earlierApiVersion() {
-        return this == SERVICE_IMPORT ? IntentKind.SERVICE_EXPORT.earlierApiVersion() : null;
+        return this == SERVICE_IMPORT ? IntentObjectKind.SERVICE_EXPORT.earlierApiVersion() : null;
     }
 
     @Override

@@ -10,7 +10,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.imports.ImportPlanner;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
-import io.selvedge.kube.imports.ImportQueue.Priority;
+import io.selvedge.kube.imports.ImportReconcileQueue.Priority;
 import io.selvedge.kube.model.DesiredFieldMerger;
 import io.selvedge.model.DerivedServiceNames;
 import java.net.HttpURLConnection;
@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reconciles the managed Kubernetes objects of global services with their desired state. Only the
  * objects whose desired or live state has changed are compared, in the order of an {@link
- * ImportQueue}. A large import therefore completes one Service after the other. Not thread-safe.
+ * ImportReconcileQueue}. A large import therefore completes one Service after the other. Not
+ * thread-safe.
  *
  * <p>A missing object is created, which fails if a foreign object has its name. Every other write
  * names the resource version of a managed object. A foreign object is therefore never modified.
@@ -53,10 +54,10 @@ final class ImportReconciler {
     private static final Duration DELETION_DELAY = Duration.ofSeconds(15);
 
     private final Map<String, List<ImportObjectKey>> keysByOwner = new LinkedHashMap<>();
-    private final SerializedObjects desired = new SerializedObjects();
-    private final SerializedObjects live = new SerializedObjects();
+    private final SerializedKubeObjectMap desired = new SerializedKubeObjectMap();
+    private final SerializedKubeObjectMap live = new SerializedKubeObjectMap();
     private final Set<String> namespaces = new HashSet<>();
-    private final ImportQueue changed = new ImportQueue();
+    private final ImportReconcileQueue changed = new ImportReconcileQueue();
     private final ImportWriteFailures failures = new ImportWriteFailures();
     private final Map<ImportObjectKey, Long> deleteAt = new HashMap<>();
     private final NavigableSet<ImportObjectKey> withoutNamespace = new TreeSet<>();
@@ -68,7 +69,7 @@ final class ImportReconciler {
     private boolean watchesImports;
 
     /** Sends requests to the API server. */
-    interface Api {
+    interface KubeApiWriter {
         /**
          * Sends a request and returns the response.
          *
@@ -211,7 +212,7 @@ final class ImportReconciler {
      * @param millis the time of a monotonic clock
      * @throws KubernetesClientException if the API server is unavailable
      */
-    boolean reconcile(Api api, long millis, Instant now) {
+    boolean reconcile(KubeApiWriter api, long millis, Instant now) {
         failures.due(millis).forEach(this::markChanged);
         deleteAt.forEach((key, due) -> {
             if (millis >= due && !failures.contains(key)) {
@@ -247,7 +248,7 @@ final class ImportReconciler {
     }
 
     /** Reconciles one object, and returns whether it sent a request. */
-    private boolean reconcile(Api api, ImportObjectKey key, long millis, Instant now) {
+    private boolean reconcile(KubeApiWriter api, ImportObjectKey key, long millis, Instant now) {
         var target = desired.get(key);
         var existing = live.get(key);
         var due = deleteAt.remove(key);
@@ -346,7 +347,11 @@ final class ImportReconciler {
     }
 
     private boolean writeStatus(
-            Api api, ImportObjectKey key, ObjectNode existing, ObjectNode status, Instant now) {
+            KubeApiWriter api,
+            ImportObjectKey key,
+            ObjectNode existing,
+            ObjectNode status,
+            Instant now) {
         long generation = existing.at("/metadata/generation").asLong();
         if (key.kind() == ImportObjectKind.GLOBAL_SERVICE) {
             status.put("observedGeneration", generation);
@@ -363,13 +368,13 @@ final class ImportReconciler {
     }
 
     private ObjectNode write(
-            Api api, ImportObjectKey key, String method, String path, ObjectNode object) {
+            KubeApiWriter api, ImportObjectKey key, String method, String path, ObjectNode object) {
         var stored = api.send(method, path, object);
         store(key, stored);
         return stored;
     }
 
-    private boolean delete(Api api, ImportObjectKey key, JsonNode existing) {
+    private boolean delete(KubeApiWriter api, ImportObjectKey key, JsonNode existing) {
         var options = JsonNodeFactory.instance.objectNode();
         options.putObject("preconditions")
                 .put("uid", existing.at("/metadata/uid").asText())

@@ -11,7 +11,7 @@ import io.selvedge.imports.DerivedService;
 import io.selvedge.imports.ImportedGlobalService;
 import io.selvedge.imports.PlannedServiceImport;
 import io.selvedge.intent.ApiKind;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.model.Backoff;
@@ -260,7 +260,7 @@ public final class KubeImportWriter implements AutoCloseable {
         watchImports(next, millis);
         listAndWatch(
                 next,
-                IntentKind.NAMESPACE,
+                IntentObjectKind.NAMESPACE,
                 (object, deleted) ->
                         reconciler.observeNamespace(
                                 KubeApiClient.name(object),

@@ -7,8 +7,8 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.imports.ImportPlanner;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
@@ -94,8 +94,10 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
 
     @Override
     public void onUpdate(
-            IntentKind kind, GenericKubernetesResource object, DeclaredObjects.Snapshot declared) {
-        if (kind != IntentKind.SERVICE_EXPORT) {
+            IntentObjectKind kind,
+            GenericKubernetesResource object,
+            IntentSourceReadResult.Snapshot declared) {
+        if (kind != IntentObjectKind.SERVICE_EXPORT) {
             return;
         }
         var metadata = object.getMetadata();
@@ -121,15 +123,15 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
     }
 
     @Override
-    public void onDelete(IntentKind kind, String name) {
-        if (kind == IntentKind.SERVICE_EXPORT && exports.remove(name) != null) {
+    public void onDelete(IntentObjectKind kind, String name) {
+        if (kind == IntentObjectKind.SERVICE_EXPORT && exports.remove(name) != null) {
             changed.add(name);
         }
     }
 
     @Override
-    public void onList(IntentKind kind, Set<String> names) {
-        if (kind == IntentKind.SERVICE_EXPORT) {
+    public void onList(IntentObjectKind kind, Set<String> names) {
+        if (kind == IntentObjectKind.SERVICE_EXPORT) {
             exports.keySet().stream()
                     .filter(id -> !names.contains(id))
                     .forEach(id -> onDelete(kind, id));
@@ -232,7 +234,7 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
 
         try {
             api.applyStatus(
-                    IntentKind.SERVICE_EXPORT.inVersion(export.apiVersion()),
+                    IntentObjectKind.SERVICE_EXPORT.inVersion(export.apiVersion()),
                     ImportObjectKind.MANAGER,
                     id,
                     export.uid(),

@@ -9,10 +9,10 @@ import io.selvedge.imports.ImportedGlobalService.Problem;
 import io.selvedge.imports.PlannedServiceImport;
 import io.selvedge.imports.PlannedServiceImport.Endpoint;
 import io.selvedge.imports.PlannedServiceImport.Location;
-import io.selvedge.intent.IntentKind;
-import io.selvedge.model.ClusterSetExport;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceSpec;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -45,7 +45,8 @@ final class ServiceImportObjects {
         var properties = service.properties();
         if (service.derived() != null) {
             var derived = GlobalServiceObjects.addService(objects, service.derived());
-            GlobalServiceObjects.labels(derived).put(IntentKind.MCS_SERVICE_LABEL, service.name());
+            GlobalServiceObjects.labels(derived)
+                    .put(IntentObjectKind.MCS_SERVICE_LABEL, service.name());
             putPortsAndPolicy(derived.withObject("/spec"), properties);
         }
         addSlices(objects, service);
@@ -61,7 +62,7 @@ final class ServiceImportObjects {
         objects.values()
                 .forEach(each ->
                         GlobalServiceObjects.labels(each)
-                                .put(IntentKind.IMPORT_LABEL, service.name()));
+                                .put(IntentObjectKind.IMPORT_LABEL, service.name()));
         return objects;
     }
 
@@ -80,7 +81,7 @@ final class ServiceImportObjects {
     }
 
     private static void putPortsAndPolicy(
-            ObjectNode spec, PlannedServiceImport.Properties properties) {
+            ObjectNode spec, PlannedServiceImport.MergedExportProperties properties) {
         var ports = spec.putArray("ports");
         properties.ports().keySet().forEach(port -> addPort(ports, properties, port, port.port()));
         spec.put("internalTrafficPolicy", properties.internalLocal() ? "Local" : "Cluster");
@@ -88,7 +89,7 @@ final class ServiceImportObjects {
 
     private static void addPort(
             ArrayNode ports,
-            PlannedServiceImport.Properties properties,
+            PlannedServiceImport.MergedExportProperties properties,
             ServiceSpec.Port port,
             int number) {
         GlobalServiceObjects.addPort(ports, port, number)
@@ -166,8 +167,8 @@ final class ServiceImportObjects {
                         DerivedServiceNames.clusterSet(service.name()))
                 .put(HEADLESS_LABEL, service.derived() == null ? "" : null)
                 .put(GlobalServiceObjects.SLICE_MANAGED_BY_LABEL, ImportObjectKind.MANAGER)
-                .put(IntentKind.MCS_SERVICE_LABEL, service.name())
-                .put(IntentKind.MCS_CLUSTER_LABEL, group.cluster());
+                .put(IntentObjectKind.MCS_SERVICE_LABEL, service.name())
+                .put(IntentObjectKind.MCS_CLUSTER_LABEL, group.cluster());
         slice.put("addressType", group.family().apiName());
         var ports = slice.putArray("ports");
         group.targets()
@@ -195,10 +196,13 @@ final class ServiceImportObjects {
      * The ready endpoints of a port are either all local or all remote, so remote ones need none.
      */
     private static void putHints(
-            ObjectNode endpoint, PlannedServiceImport.Properties properties, Location location) {
+            ObjectNode endpoint,
+            PlannedServiceImport.MergedExportProperties properties,
+            Location location) {
         var distribution = properties.headless() ? "" : properties.trafficDistribution();
         var zone = distribution.isEmpty() ? "" : location.zone();
-        var node = distribution.equals(ClusterSetExport.PREFER_SAME_NODE) ? location.node() : "";
+        var node =
+                distribution.equals(ServiceExportSettings.PREFER_SAME_NODE) ? location.node() : "";
         if (zone.isEmpty() && node.isEmpty()) {
             endpoint.putNull("hints");
         } else {
@@ -222,7 +226,7 @@ final class ServiceImportObjects {
 
     /** Returns whether a desired ServiceImport lists the source cluster of an EndpointSlice. */
     static boolean listsSourceOf(JsonNode serviceImport, JsonNode slice) {
-        var source = slice.at("/metadata/labels").path(IntentKind.MCS_CLUSTER_LABEL);
+        var source = slice.at("/metadata/labels").path(IntentObjectKind.MCS_CLUSTER_LABEL);
         return serviceImport
                 .at("/status/clusters")
                 .valueStream()
@@ -243,7 +247,7 @@ final class ServiceImportObjects {
     /** Removes the labels that attach a desired Service or EndpointSlice to a ServiceImport. */
     static void detach(ObjectNode object) {
         GlobalServiceObjects.labels(object)
-                .putNull(IntentKind.MCS_SERVICE_LABEL)
-                .putNull(IntentKind.MCS_CLUSTER_LABEL);
+                .putNull(IntentObjectKind.MCS_SERVICE_LABEL)
+                .putNull(IntentObjectKind.MCS_CLUSTER_LABEL);
     }
 }

@@ -3,8 +3,8 @@
 package io.selvedge.kube.model;
 
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentAssembler;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
@@ -115,8 +115,8 @@ public final class AgentAnnotationTranslator {
      *
      * @param location the name that errors use for the Fabric
      */
-    public static DeclaredObjects.Snapshot check(String location, Map<?, ?> arguments) {
-        var rejections = new ArrayList<DeclaredObjects.Rejection>();
+    public static IntentSourceReadResult.Snapshot check(String location, Map<?, ?> arguments) {
+        var rejections = new ArrayList<IntentSourceReadResult.Rejection>();
         arguments.forEach((name, value) -> {
             var reason = reasonToIgnore(String.valueOf(name), String.valueOf(value));
             if (reason != null) {
@@ -124,10 +124,11 @@ public final class AgentAnnotationTranslator {
                         new SourceLocation(location, 0, 0, "spec.workloads.arguments." + name)
                                 .warning("is ignored: " + reason, "correct or remove the argument");
                 rejections.add(
-                        new DeclaredObjects.Rejection(DeclaredObject.key("Fabric", ""), warning));
+                        new IntentSourceReadResult.Rejection(
+                                DeclaredObject.key("Fabric", ""), warning));
             }
         });
-        return new DeclaredObjects.Snapshot(List.of(), rejections);
+        return new IntentSourceReadResult.Snapshot(List.of(), rejections);
     }
 
     /**
@@ -137,9 +138,9 @@ public final class AgentAnnotationTranslator {
      * @param location the name that errors use for the Node
      * @param labels the keys of the Node's labels
      */
-    public static DeclaredObjects.Snapshot checkNode(
+    public static IntentSourceReadResult.Snapshot checkNode(
             String location, String node, Set<String> labels, Map<String, String> annotations) {
-        var rejections = new ArrayList<DeclaredObjects.Rejection>();
+        var rejections = new ArrayList<IntentSourceReadResult.Rejection>();
         boolean runsCloudPod =
                 labels.contains(IntentAssembler.CONNECTOR_LABEL)
                         || labels.contains(NodeManifestParser.AUTHORITY);
@@ -162,11 +163,11 @@ public final class AgentAnnotationTranslator {
                                                 "is ignored: " + reason,
                                                 "correct or remove the annotation");
                         rejections.add(
-                                new DeclaredObjects.Rejection(
+                                new IntentSourceReadResult.Rejection(
                                         DeclaredObject.key("Node", node), warning));
                     }
                 });
-        return new DeclaredObjects.Snapshot(List.of(), rejections);
+        return new IntentSourceReadResult.Snapshot(List.of(), rejections);
     }
 
     private static @Nullable String reasonToIgnore(String name, String value) {

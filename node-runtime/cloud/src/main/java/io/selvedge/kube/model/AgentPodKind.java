@@ -39,7 +39,8 @@ public enum AgentPodKind {
     }
 
     /** Returns whether {@link #problem} can return a message for any node with this placement. */
-    public boolean mayHaveProblem(Intent.FabricIntent fabric, OperatorInputs.Workloads workloads) {
+    public boolean mayHaveProblem(
+            Intent.FabricIntent fabric, OperatorInputs.AgentPodSettings workloads) {
         return problem("", fabric, workloads, false) != null;
     }
 
@@ -51,7 +52,7 @@ public enum AgentPodKind {
     public @Nullable Problem problem(
             String node,
             Intent.FabricIntent fabric,
-            OperatorInputs.Workloads workloads,
+            OperatorInputs.AgentPodSettings workloads,
             boolean joined) {
         if (this == KUBEEDGE && !workloads.usesBarePods()) {
             return Problem.error(

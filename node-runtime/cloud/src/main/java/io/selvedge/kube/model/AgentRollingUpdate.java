@@ -41,8 +41,8 @@ public final class AgentRollingUpdate {
      * The node whose pod is being replaced, and the UID of the old pod. Both are empty between
      * replacements.
      */
-    record Replacement(String node, String pod) {
-        static final Replacement NONE = new Replacement("", "");
+    record PodReplacement(String node, String pod) {
+        static final PodReplacement NONE = new PodReplacement("", "");
     }
 
     /**
@@ -51,7 +51,7 @@ public final class AgentRollingUpdate {
      * @param message the progress of the update, for display to users
      */
     record Step(
-            Replacement replacement,
+            PodReplacement replacement,
             List<KubeWriteRequest> deletions,
             String message,
             RolloutPhase phase) {
@@ -86,7 +86,7 @@ public final class AgentRollingUpdate {
         this.isAnyNodeOffline = !nodes.values().stream().allMatch(NodeFacts::kubeletReachable);
     }
 
-    Step nextStep(Replacement replacement) {
+    Step nextStep(PodReplacement replacement) {
         var outdated = new ArrayList<AgentPod>();
         for (var pod : pods) {
             if (pod.phase() != Phase.DELETED && isStale(pod)) {
@@ -137,10 +137,10 @@ public final class AgentRollingUpdate {
                         .filter(this::canRestart)
                         .findFirst();
         if (next.isPresent()) {
-            return waiting(new Replacement(next.get().node(), next.get().uid()));
+            return waiting(new PodReplacement(next.get().node(), next.get().uid()));
         }
         if (outdated.isEmpty()) {
-            return new Step(Replacement.NONE, deletions, UP_TO_DATE, RolloutPhase.COMPLETE);
+            return new Step(PodReplacement.NONE, deletions, UP_TO_DATE, RolloutPhase.COMPLETE);
         }
         boolean noNodeCanTestImage =
                 !isImageTested
@@ -159,7 +159,7 @@ public final class AgentRollingUpdate {
                                         + " nodes (first: %s); run 'selvedge doctor' for details")
                                 .formatted(outdated.size(), unhealthy.getFirst().node());
         return new Step(
-                Replacement.NONE,
+                PodReplacement.NONE,
                 deletions,
                 message,
                 unhealthy.isEmpty() ? RolloutPhase.DEFERRED : RolloutPhase.UPDATING);
@@ -187,14 +187,14 @@ public final class AgentRollingUpdate {
      * Returns whether a node went offline before it had a new pod. A node that goes offline later
      * pauses the update, because the new release may be the cause.
      */
-    private boolean wentOfflineBeforeUpdate(Replacement replacement) {
+    private boolean wentOfflineBeforeUpdate(PodReplacement replacement) {
         return !Objects.requireNonNull(nodes.get(replacement.node())).kubeletReachable()
                 && pods.stream()
                         .filter(pod -> pod.node().equals(replacement.node()))
                         .allMatch(pod -> pod.uid().equals(replacement.pod()));
     }
 
-    private Step waiting(Replacement replacement) {
+    private Step waiting(PodReplacement replacement) {
         return new Step(
                 replacement,
                 deletions,
@@ -205,7 +205,7 @@ public final class AgentRollingUpdate {
                 RolloutPhase.UPDATING);
     }
 
-    private String waitReason(Replacement replacement) {
+    private String waitReason(PodReplacement replacement) {
         var pod =
                 pods.stream()
                         .filter(each -> each.node().equals(replacement.node()))
@@ -232,7 +232,7 @@ public final class AgentRollingUpdate {
      * waiting for its turn. A new pod that has not become healthy also qualifies, so that a
      * corrected template can unblock the rolling update.
      */
-    private boolean isSafeToDelete(AgentPod pod, Replacement replacement) {
+    private boolean isSafeToDelete(AgentPod pod, PodReplacement replacement) {
         if (pod.phase() == Phase.UNPLACED) {
             return true;
         }

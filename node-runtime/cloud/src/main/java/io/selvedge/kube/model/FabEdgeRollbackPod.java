@@ -15,7 +15,9 @@ public final class FabEdgeRollbackPod {
 
     /** Returns the rollback pod for a node, based on the Fabric's {@code spec.workloads}. */
     public static ObjectNode forNode(String node, JsonNode workloads) {
-        var pod = PodTemplates.agent(PodTemplates.EDGE, new OperatorInputs.Workloads(workloads, 0));
+        var pod =
+                PodTemplates.agent(
+                        PodTemplates.EDGE, new OperatorInputs.AgentPodSettings(workloads, 0));
         pod.put("apiVersion", "v1")
                 .put("kind", "Pod")
                 .putObject("metadata")

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public record OperatorInputs(
         Intent.FabricIntent fabric,
         String uid,
-        @Nullable Workloads workloads,
+        @Nullable AgentPodSettings workloads,
         SortedMap<String, List<Cidr>> clusters,
         SortedMap<String, NodeFacts> nodes) {
 
@@ -35,7 +35,7 @@ public record OperatorInputs(
      * @param spec the Fabric's {@code spec.workloads}, as defined by its CRD
      * @param generation the {@code metadata.generation} of the Fabric
      */
-    public record Workloads(JsonNode spec, long generation) {
+    public record AgentPodSettings(JsonNode spec, long generation) {
         String image() {
             return spec.path("image").asText();
         }

@@ -66,7 +66,7 @@ public record OperatorPlan(List<KubeWriteRequest> writes, boolean requeue) {
             return new OperatorPlan(writes, false);
         }
         var pods =
-                new WorkloadReconciler(facts, facts.workloads(), joinConfig, live)
+                new AgentWorkloadPlanner(facts, facts.workloads(), joinConfig, live)
                         .reconcile(health);
         writes.addAll(pods.writes());
         return new OperatorPlan(writes, pods.requeue());

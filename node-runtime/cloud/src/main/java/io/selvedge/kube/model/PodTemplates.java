@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.manifest.NodeManifestParser;
+import io.selvedge.kube.model.OperatorInputs.AgentPodSettings;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
-import io.selvedge.kube.model.OperatorInputs.Workloads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Collection;
@@ -58,7 +58,8 @@ final class PodTemplates {
      * Returns the pod template for edges, cloud agents or connectors that join with a projected
      * service account token.
      */
-    static ObjectNode withToken(String component, Workloads workloads, JoinConfig joinConfig) {
+    static ObjectNode withToken(
+            String component, AgentPodSettings workloads, JoinConfig joinConfig) {
         var pod = withRootKey(joinConfig, agent(component, workloads));
         var roles =
                 pod.withObject(AFFINITY)
@@ -109,7 +110,8 @@ final class PodTemplates {
      * joined, the template references no Secret or ConfigMap, so the kubelet can start the pod
      * without the API server.
      */
-    static ObjectNode ofBareEdge(NodeFacts node, Workloads workloads, JoinConfig joinConfig) {
+    static ObjectNode ofBareEdge(
+            NodeFacts node, AgentPodSettings workloads, JoinConfig joinConfig) {
         var pod = withRootKey(joinConfig, agent(EDGE, workloads));
         pod.withObject("/metadata/labels").put(PLACEMENT, "Pods");
         pod.withObject("/spec").put("nodeName", node.name()).remove("affinity");
@@ -219,7 +221,7 @@ final class PodTemplates {
         return pod;
     }
 
-    static ObjectNode agent(String component, Workloads workloads) {
+    static ObjectNode agent(String component, AgentPodSettings workloads) {
         var pod = BASE_DAEMON_SET.withObject("/spec/template").deepCopy();
         pod.withObject("/metadata/labels").put(COMPONENT, component);
         pod.withObject("/spec")

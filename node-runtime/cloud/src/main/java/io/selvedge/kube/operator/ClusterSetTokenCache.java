@@ -3,8 +3,8 @@
 package io.selvedge.kube.operator;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import java.util.Map;
 import java.util.Objects;
@@ -24,15 +24,17 @@ public final class ClusterSetTokenCache implements ObjectListener {
 
     @Override
     public void onUpdate(
-            IntentKind kind, GenericKubernetesResource object, DeclaredObjects.Snapshot declared) {
+            IntentObjectKind kind,
+            GenericKubernetesResource object,
+            IntentSourceReadResult.Snapshot declared) {
         var metadata = object.getMetadata();
-        if (kind == IntentKind.FABRIC) {
+        if (kind == IntentObjectKind.FABRIC) {
             secretName =
                     Objects.requireNonNullElse(metadata.getAnnotations(), Map.<String, String>of())
                             .getOrDefault(SECRET_ANNOTATION, "");
-        } else if (kind == IntentKind.CLUSTER && metadata.getDeletionTimestamp() != null) {
+        } else if (kind == IntentObjectKind.CLUSTER && metadata.getDeletionTimestamp() != null) {
             tokens.remove(metadata.getName());
-        } else if (kind == IntentKind.CLUSTER) {
+        } else if (kind == IntentObjectKind.CLUSTER) {
             tokens.put(
                     metadata.getName(),
                     object.get("spec", "token") instanceof String token ? token : "");
@@ -40,15 +42,15 @@ public final class ClusterSetTokenCache implements ObjectListener {
     }
 
     @Override
-    public void onDelete(IntentKind kind, String name) {
-        if (kind == IntentKind.CLUSTER) {
+    public void onDelete(IntentObjectKind kind, String name) {
+        if (kind == IntentObjectKind.CLUSTER) {
             tokens.remove(name);
         }
     }
 
     @Override
-    public void onList(IntentKind kind, Set<String> names) {
-        if (kind == IntentKind.CLUSTER) {
+    public void onList(IntentObjectKind kind, Set<String> names) {
+        if (kind == IntentObjectKind.CLUSTER) {
             tokens.keySet().retainAll(names);
         }
     }

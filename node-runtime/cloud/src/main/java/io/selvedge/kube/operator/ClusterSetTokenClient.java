@@ -5,7 +5,7 @@ package io.selvedge.kube.operator;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.control.ObjectApplier;
@@ -43,15 +43,15 @@ public final class ClusterSetTokenClient implements AutoCloseable {
     /** Sets {@code spec.token} of a Cluster object, or removes the field if the token is empty. */
     public synchronized void writeToken(String cluster, String token) throws IOException {
         var object = KubeApiClient.JSON.createObjectNode();
-        object.put("apiVersion", IntentKind.CLUSTER.apiVersion())
-                .put("kind", IntentKind.CLUSTER.kindName());
+        object.put("apiVersion", IntentObjectKind.CLUSTER.apiVersion())
+                .put("kind", IntentObjectKind.CLUSTER.kindName());
         object.putObject("metadata").put("name", cluster);
         var patch = KubeApiClient.JSON.createObjectNode();
         patch.putObject("spec").put("token", token.isEmpty() ? null : token);
         try {
             var _ =
                     api.client()
-                            .resource(IntentKind.CLUSTER, object)
+                            .resource(IntentObjectKind.CLUSTER, object)
                             .patch(PatchContext.of(PatchType.JSON_MERGE), patch.toString());
         } catch (KubernetesClientException failed) {
             close();

@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.Watcher;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.model.AgentPod;
@@ -92,7 +92,7 @@ public final class KubeResourceClient implements AutoCloseable {
                                 .withName(name)
                                 .withUid(uid)
                                 .addToAnnotations(key, value);
-                client.applyStatus(IntentKind.NODE, MANAGER, node.build(), Map.of());
+                client.applyStatus(IntentObjectKind.NODE, MANAGER, node.build(), Map.of());
             }
         }
     }

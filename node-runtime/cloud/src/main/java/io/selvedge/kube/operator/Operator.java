@@ -50,7 +50,7 @@ public final class Operator implements ControlLoop.Task {
 
     private final KubeApiConnectionConfig access;
     private final OperatorObjectCache objects;
-    private final CloudNode host;
+    private final OperatorHostNode host;
     private Backoff requeues = BACKOFF;
     private @Nullable OperatorInputs known;
 
@@ -58,7 +58,7 @@ public final class Operator implements ControlLoop.Task {
     private @Nullable KubeResourceClient watching;
 
     /** The cloud node on which the operator runs. */
-    public interface CloudNode {
+    public interface OperatorHostNode {
         /** Returns whether this cloud node is the one that currently runs the operator. */
         boolean isLeader();
 
@@ -96,7 +96,8 @@ public final class Operator implements ControlLoop.Task {
         void reportError(@Nullable String error);
     }
 
-    public Operator(KubeApiConnectionConfig access, OperatorObjectCache objects, CloudNode host) {
+    public Operator(
+            KubeApiConnectionConfig access, OperatorObjectCache objects, OperatorHostNode host) {
         this.access = access;
         this.objects = objects;
         this.host = host;

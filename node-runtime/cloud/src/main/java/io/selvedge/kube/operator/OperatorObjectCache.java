@@ -5,8 +5,8 @@ package io.selvedge.kube.operator;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.intent.manifest.NodeManifestParser;
@@ -44,7 +44,7 @@ public final class OperatorObjectCache implements ObjectListener {
     private static final int VALUE_MAX = 64;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private record CachedFabric(String uid, OperatorInputs.@Nullable Workloads workloads) {}
+    private record CachedFabric(String uid, OperatorInputs.@Nullable AgentPodSettings workloads) {}
 
     private record CachedNode(
             String uid,
@@ -63,16 +63,18 @@ public final class OperatorObjectCache implements ObjectListener {
 
     private final Map<String, List<Cidr>> clusters = new ConcurrentHashMap<>();
     private final ClusterSetTokenCache tokens = new ClusterSetTokenCache();
-    private final Set<IntentKind> listed = ConcurrentHashMap.newKeySet();
+    private final Set<IntentObjectKind> listed = ConcurrentHashMap.newKeySet();
     private final Semaphore poolChanges = new Semaphore(0);
     private volatile Runnable onProblemsChange = () -> {};
 
     @Override
     public void onUpdate(
-            IntentKind kind, GenericKubernetesResource object, DeclaredObjects.Snapshot declared) {
+            IntentObjectKind kind,
+            GenericKubernetesResource object,
+            IntentSourceReadResult.Snapshot declared) {
         tokens.onUpdate(kind, object, declared);
         var metadata = object.getMetadata();
-        if (kind == IntentKind.FABRIC && metadata.getDeletionTimestamp() != null) {
+        if (kind == IntentObjectKind.FABRIC && metadata.getDeletionTimestamp() != null) {
             onDelete(
                     kind,
                     metadata.getName()); // Treat a terminating Fabric as deleted. Otherwise the
@@ -120,16 +122,16 @@ public final class OperatorObjectCache implements ObjectListener {
     }
 
     @Override
-    public void onDelete(IntentKind kind, String name) {
+    public void onDelete(IntentObjectKind kind, String name) {
         tokens.onDelete(kind, name);
         names(kind).forEach(known -> known.remove(name));
-        if (kind == IntentKind.POOL) {
+        if (kind == IntentObjectKind.POOL) {
             poolChanges.release();
         }
     }
 
     @Override
-    public void onList(IntentKind kind, Set<String> names) {
+    public void onList(IntentObjectKind kind, Set<String> names) {
         tokens.onList(kind, names);
         names(kind).forEach(known -> known.retainAll(names));
         listed.add(kind);
@@ -181,7 +183,7 @@ public final class OperatorObjectCache implements ObjectListener {
             Map<String, SortedSet<Cidr>> admitted) {
         var fabric = fabrics.get(intent.fabric().cluster());
         if (fabric == null
-                || !listed.containsAll(Set.of(IntentKind.NODE, IntentKind.CLUSTER))
+                || !listed.containsAll(Set.of(IntentObjectKind.NODE, IntentObjectKind.CLUSTER))
                 || (fabric.workloads() == null && intent.fabric().podPools().isEmpty())) {
             return null;
         }
@@ -227,7 +229,7 @@ public final class OperatorObjectCache implements ObjectListener {
      * string if they cannot read them.
      */
     private static String metricsAddress(
-            OperatorInputs.@Nullable Workloads workloads, @Nullable NodeGrant grant) {
+            OperatorInputs.@Nullable AgentPodSettings workloads, @Nullable NodeGrant grant) {
         var gateway = grant == null || grant.access().denied() ? null : grant.podGateway();
         if (workloads == null || !workloads.servesMetrics() || gateway == null) {
             return "";
@@ -249,7 +251,7 @@ public final class OperatorObjectCache implements ObjectListener {
     }
 
     /** Returns all modifiable sets that contain the names of objects of a kind. */
-    private Stream<Set<String>> names(IntentKind kind) {
+    private Stream<Set<String>> names(IntentObjectKind kind) {
         return switch (kind) {
             case FABRIC -> Stream.of(fabrics.keySet());
             case NODE ->
@@ -259,10 +261,11 @@ public final class OperatorObjectCache implements ObjectListener {
         };
     }
 
-    private static OperatorInputs.@Nullable Workloads workloads(GenericKubernetesResource fabric) {
+    private static OperatorInputs.@Nullable AgentPodSettings workloads(
+            GenericKubernetesResource fabric) {
         return fabric.get("spec", "workloads") instanceof Map<?, ?> spec
                         && spec.get("image") instanceof String
-                ? new OperatorInputs.Workloads(
+                ? new OperatorInputs.AgentPodSettings(
                         JSON.valueToTree(spec),
                         Objects.requireNonNullElse(fabric.getMetadata().getGeneration(), 0L))
                 : null;

@@ -4,10 +4,10 @@ package io.selvedge.kube.setup;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentAssembler;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.intent.manifest.ManifestReader;
@@ -49,14 +49,14 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
     public MigrationReport inspect() throws IOException {
         var operator = operator();
         var topology = new ArrayList<ObjectNode>();
-        for (var kind : IntentKind.topologyKinds()) {
+        for (var kind : IntentObjectKind.topologyKinds()) {
             topology.addAll(cluster.list(kind, ""));
         }
-        var others = new ArrayList<>(cluster.list(IntentKind.GLOBAL_SERVICE, ""));
+        var others = new ArrayList<>(cluster.list(IntentObjectKind.GLOBAL_SERVICE, ""));
         others.addAll(
                 cluster.list(
-                        IntentKind.SERVICE,
-                        "?labelSelector=" + FabEdgeClusterSet.GLOBAL_LABEL + "%3Dtrue"));
+                        IntentObjectKind.SERVICE,
+                        "?labelSelector=" + FabEdgeClusterSetMigration.GLOBAL_LABEL + "%3Dtrue"));
         others.addAll(cluster.list("/apis/apps/v1/namespaces/%s/deployments".formatted(namespace)));
         return report(operator, tunnels(), topology, others);
     }
@@ -64,11 +64,11 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
     /**
      * Builds the report from the objects of a cluster.
      *
-     * @param topology the objects of {@link IntentKind#topologyKinds}
+     * @param topology the objects of {@link IntentObjectKind#topologyKinds}
      * @param others the GlobalServices, the labeled Services and FabEdge's Deployments
      */
     static MigrationReport report(
-            FabEdgeOperator operator,
+            FabEdgeOperatorDeployment operator,
             SortedMap<String, FabEdgeTunnels> tunnels,
             List<ObjectNode> topology,
             List<ObjectNode> others)
@@ -76,7 +76,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
         var notes = new ArrayList<>(operator.notes());
         var intent = intent(operator, topology, notes);
         var clusters =
-                new FabEdgeClusterSet(
+                new FabEdgeClusterSetMigration(
                         operator.isMember(),
                         intent,
                         Stream.concat(topology.stream(), others.stream()).toList());
@@ -110,7 +110,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
         edges.remove(FabEdgeTunnels.CONNECTOR);
         if (!operator.isPrepared()) {
             for (var edge : edges) {
-                label(edge, FabEdgeOperator.PENDING, true);
+                label(edge, FabEdgeOperatorDeployment.PENDING, true);
             }
             cluster.send("PUT", deployment(), operator.prepared());
         }
@@ -208,7 +208,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
                             .formatted(node, AgentPod.of(pod).node()));
         }
         if (pod.at("/status/phase").asText().equals("Succeeded")) {
-            label(node, FabEdgeOperator.PENDING, false);
+            label(node, FabEdgeOperatorDeployment.PENDING, false);
             cluster.send("DELETE", path, null);
             return null;
         }
@@ -220,13 +220,14 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
     }
 
     private static Intent intent(
-            FabEdgeOperator operator, List<ObjectNode> topology, List<String> notes)
+            FabEdgeOperatorDeployment operator, List<ObjectNode> topology, List<String> notes)
             throws IOException {
         var objects = new ArrayList<ObjectNode>();
         for (var object : topology) {
             var copy = object.deepCopy();
             if (copy.path("kind").asText().equals("Cluster")) {
-                // FabEdgeClusterSet checks these CIDRs, so that an overlap still gives a report.
+                // FabEdgeClusterSetMigration checks these CIDRs, so that an overlap still gives a
+                // report.
                 copy.withObject("/spec").remove("cidrs");
             }
             objects.add(copy);
@@ -245,7 +246,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
                                                     + ": add it to the connector node"));
             objects.add(operator.fabric(KubeApiClient.name(connector)));
         }
-        var declared = new ArrayList<DeclaredObjects.Snapshot>();
+        var declared = new ArrayList<IntentSourceReadResult.Snapshot>();
         for (var object : objects) {
             var kind = object.path("kind").asText().toLowerCase(Locale.ROOT);
             declared.add(
@@ -255,7 +256,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
         var result =
                 EffectiveIntentBuilder.assembleWithoutFallback(
                         "the cluster",
-                        DeclaredObjects.Snapshot.concat(declared),
+                        IntentSourceReadResult.Snapshot.concat(declared),
                         HostResolver.system());
         var errors = result.errors().stream().map(Object::toString).toList();
         if (result instanceof IntentResult.Loaded loaded) {
@@ -298,7 +299,7 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
     }
 
     private JsonNode fabric() throws IOException {
-        return cluster.list(IntentKind.FABRIC, "").stream()
+        return cluster.list(IntentObjectKind.FABRIC, "").stream()
                 .filter(fabric -> fabric.path("spec").has("workloads"))
                 .findFirst()
                 .orElseThrow(() ->
@@ -307,9 +308,9 @@ public record FabEdgeMigration(KubeApiClient cluster, String namespace) {
                                         + " its Helm chart"));
     }
 
-    private FabEdgeOperator operator() throws IOException {
+    private FabEdgeOperatorDeployment operator() throws IOException {
         if (cluster.send("GET", deployment(), null) instanceof ObjectNode deployment) {
-            return new FabEdgeOperator(deployment);
+            return new FabEdgeOperatorDeployment(deployment);
         }
         throw new IOException(
                 ("Deployment fabedge-operator not found in namespace %s: specify"

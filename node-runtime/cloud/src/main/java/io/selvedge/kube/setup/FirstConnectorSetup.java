@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.UsedHostPrefixes;
+import io.selvedge.authority.HostCidrsInUse;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.disk.SecretDirectory;
@@ -14,7 +14,7 @@ import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.OfflineGrantAwaiter;
 import io.selvedge.intent.IntentAssembler;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.model.JoinConfig;
@@ -66,7 +66,7 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
         if (Files.exists(config)) {
             return null;
         }
-        var fabrics = cluster.list(IntentKind.FABRIC, "");
+        var fabrics = cluster.list(IntentObjectKind.FABRIC, "");
         if (fabrics.isEmpty()) {
             return "the Fabric resource, which the Helm chart creates";
         }
@@ -166,7 +166,7 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
     }
 
     private List<ObjectNode> findNode(String name) throws IOException {
-        return cluster.list(IntentKind.NODE, "?fieldSelector=metadata.name%3D" + name);
+        return cluster.list(IntentObjectKind.NODE, "?fieldSelector=metadata.name%3D" + name);
     }
 
     /**
@@ -220,8 +220,9 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
         for (var name : nodes) {
             objects.addAll(findNode(name));
         }
-        for (var kind : IntentKind.topologyKinds()) {
-            if (!Set.of(IntentKind.FABRIC, IntentKind.NODE, IntentKind.COMMUNITY).contains(kind)) {
+        for (var kind : IntentObjectKind.topologyKinds()) {
+            if (!Set.of(IntentObjectKind.FABRIC, IntentObjectKind.NODE, IntentObjectKind.COMMUNITY)
+                    .contains(kind)) {
                 objects.addAll(cluster.list(kind, ""));
             }
         }
@@ -237,7 +238,7 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
                             authority,
                             manifests,
                             new OfflineGrantAwaiter(
-                                    journal, UsedHostPrefixes.read(), /* hasPolicies= */ false))
+                                    journal, HostCidrsInUse.read(), /* hasPolicies= */ false))
                     .enroll(new TreeMap<>(Map.of(node, enrollment)));
         } finally {
             HostInstaller.delete(manifests);

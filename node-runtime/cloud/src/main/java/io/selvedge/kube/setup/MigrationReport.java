@@ -42,7 +42,9 @@ public record MigrationReport(
      * configuration, which is null if FabEdge does not manage the edge.
      */
     static Edge compare(
-            FabEdgeClusterSet clusters, Intent.NodeIntent node, @Nullable FabEdgeTunnels fabEdge) {
+            FabEdgeClusterSetMigration clusters,
+            Intent.NodeIntent node,
+            @Nullable FabEdgeTunnels fabEdge) {
         var intent = clusters.intent();
         var cluster = intent.fabric().cluster() + ".";
         var peers = new TreeSet<>(Set.of(cluster + FabEdgeTunnels.CONNECTOR));

@@ -3,10 +3,10 @@
 package io.selvedge.kube.status;
 
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.ManifestError;
-import io.selvedge.intent.RejectedChangeRestriction;
+import io.selvedge.intent.RejectedChangeAccessRemoval;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +52,9 @@ enum AcceptanceOutcome {
      * @param good the objects that are in effect
      */
     static Map<String, AcceptanceOutcome> of(
-            DeclaredObjects.Snapshot declared, List<ManifestError> errors, LastGoodObjects good) {
+            IntentSourceReadResult.Snapshot declared,
+            List<ManifestError> errors,
+            LastGoodObjects good) {
         var outcomes = new HashMap<String, AcceptanceOutcome>();
         for (var rejection : declared.rejections()) {
             var outcome = ofRejected(rejection.key(), rejection.restriction(), good);
@@ -74,14 +76,16 @@ enum AcceptanceOutcome {
                         good.containsSame(object)
                                 ? PARTLY_ACCEPTED
                                 : ofRejected(
-                                        object.key(), RejectedChangeRestriction.of(object), good));
+                                        object.key(),
+                                        RejectedChangeAccessRemoval.of(object),
+                                        good));
             }
         }
         return outcomes;
     }
 
     private static AcceptanceOutcome ofRejected(
-            String key, @Nullable RejectedChangeRestriction restriction, LastGoodObjects good) {
+            String key, @Nullable RejectedChangeAccessRemoval restriction, LastGoodObjects good) {
         var effective = good.objects().get(key);
         if (effective == null) {
             return NO_EFFECT;
@@ -90,8 +94,9 @@ enum AcceptanceOutcome {
             return SUBSTITUTED;
         }
         return switch (restriction) {
-            case RejectedChangeRestriction.ReducedMembers _ -> PARTLY_ACCEPTED;
-            case RejectedChangeRestriction.NodeLabels labels when labels.cloudDenied() -> ISOLATED;
+            case RejectedChangeAccessRemoval.ReducedMembers _ -> PARTLY_ACCEPTED;
+            case RejectedChangeAccessRemoval.NodeLabels labels when labels.cloudDenied() ->
+                    ISOLATED;
             case null, default -> LAST_GOOD;
         };
     }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.kube.status.StatusCondition.Status;
 import java.util.List;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Computes the Accepted condition of Kubernetes objects, which names the parts of an object that
  * are ignored and the parts that are in effect. Has no side effects.
  */
-record AcceptedConditions(KubernetesIntent desired) {
+record AcceptedConditions(IntentWithErrors desired) {
     static final StatusCondition ACCEPTED =
             new StatusCondition(Status.TRUE, "Accepted", "the spec is valid and in effect");
 
@@ -30,13 +30,13 @@ record AcceptedConditions(KubernetesIntent desired) {
                     "the object has no effect; see the Accepted condition");
 
     /** The kinds on which Selvedge writes a status. All other kinds only get Events. */
-    static final Set<IntentKind> KINDS_WITH_STATUS =
+    static final Set<IntentObjectKind> KINDS_WITH_STATUS =
             Set.of(
-                    IntentKind.FABRIC,
-                    IntentKind.COMMUNITY,
-                    IntentKind.CLUSTER,
-                    IntentKind.NODE,
-                    IntentKind.GLOBAL_SERVICE);
+                    IntentObjectKind.FABRIC,
+                    IntentObjectKind.COMMUNITY,
+                    IntentObjectKind.CLUSTER,
+                    IntentObjectKind.NODE,
+                    IntentObjectKind.GLOBAL_SERVICE);
 
     /**
      * The maximum length of a message. It is below the limit for conditions, so that the message
@@ -51,7 +51,8 @@ record AcceptedConditions(KubernetesIntent desired) {
      * @param locations the locations of all existing objects that have a status
      */
     StatusCondition of(ObservedKubeObject object, Set<String> locations) {
-        if ((object.kind() == IntentKind.COMMUNITY || object.kind() == IntentKind.CLUSTER)
+        if ((object.kind() == IntentObjectKind.COMMUNITY
+                        || object.kind() == IntentObjectKind.CLUSTER)
                 && object.declared().declarations().isEmpty()
                 && object.declared().rejections().isEmpty()) {
             return new StatusCondition(
@@ -60,7 +61,7 @@ record AcceptedConditions(KubernetesIntent desired) {
                     "the %s is being deleted and has no effect"
                             .formatted(object.kind().kindName()));
         }
-        boolean isFabric = object.kind() == IntentKind.FABRIC;
+        boolean isFabric = object.kind() == IntentObjectKind.FABRIC;
         var errors =
                 desired.errors().stream()
                         .filter(error ->
@@ -108,15 +109,16 @@ record AcceptedConditions(KubernetesIntent desired) {
         return conditions;
     }
 
-    private static @Nullable IntentKind kindWithoutStatus(String location) {
-        return Stream.of(IntentKind.values())
+    private static @Nullable IntentObjectKind kindWithoutStatus(String location) {
+        return Stream.of(IntentObjectKind.values())
                 .filter(kind -> !KINDS_WITH_STATUS.contains(kind))
                 .filter(kind -> location.startsWith(kind.plural() + "/"))
                 .findAny()
                 .orElse(null);
     }
 
-    private StatusCondition ofErrors(IntentKind kind, String location, List<ManifestError> errors) {
+    private StatusCondition ofErrors(
+            IntentObjectKind kind, String location, List<ManifestError> errors) {
         var outcome =
                 desired.intent() == null
                         ? AcceptanceOutcome.NOT_APPLIED
@@ -142,13 +144,13 @@ record AcceptedConditions(KubernetesIntent desired) {
                 truncate(text, LENGTH_MAX - effect.length() - 1) + "\n" + effect);
     }
 
-    private String effect(IntentKind kind, String location, AcceptanceOutcome outcome) {
+    private String effect(IntentObjectKind kind, String location, AcceptanceOutcome outcome) {
         var intent = desired.intent();
         if (intent == null || outcome != AcceptanceOutcome.PARTLY_ACCEPTED) {
             return outcome.description();
         }
         var community =
-                kind == IntentKind.COMMUNITY
+                kind == IntentObjectKind.COMMUNITY
                         ? intent.communities().get(location.substring(location.indexOf('/') + 1))
                         : null;
         if (community != null) {

@@ -4,9 +4,9 @@ package io.selvedge.kube.status;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.kubernetes.ObjectListener;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.control.ControlLoop;
@@ -76,11 +76,11 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
     private final StatusDebouncer debouncer = new StatusDebouncer();
     private final Semaphore updates = new Semaphore(0);
     private final Thread thread;
-    private volatile @Nullable KubernetesIntent currentIntent;
+    private volatile @Nullable IntentWithErrors currentIntent;
     private volatile @Nullable String lastError;
     private volatile List<Problem> rejections = List.of();
     private volatile List<Problem> nodeWarnings = List.of();
-    private volatile @Nullable ClusterSetStatus clusterSet;
+    private volatile @Nullable MemberClusterConditions clusterSet;
     private volatile boolean leader;
     private long polledHealthVersion;
     private Backoff pollBackoff = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(5));
@@ -127,7 +127,7 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
         this.eventThread = Thread.ofVirtual().name("kubernetes-events").unstarted(events.loop());
     }
 
-    private @Nullable KubernetesIntent intentIfLeader() {
+    private @Nullable IntentWithErrors intentIfLeader() {
         var intent = currentIntent;
         return intent == null || !leader ? null : intent.withRejections(rejections);
     }
@@ -152,8 +152,10 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
 
     @Override
     public void onUpdate(
-            IntentKind kind, GenericKubernetesResource object, DeclaredObjects.Snapshot declared) {
-        if (kind == IntentKind.POD) {
+            IntentObjectKind kind,
+            GenericKubernetesResource object,
+            IntentSourceReadResult.Snapshot declared) {
+        if (kind == IntentObjectKind.POD) {
             return; // Pods get no Events, so that thousands of them need not be tracked here.
         }
         var now = ObservedKubeObject.of(kind, object, declared);
@@ -167,24 +169,24 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
     }
 
     @Override
-    public void onDelete(IntentKind kind, String name) {
+    public void onDelete(IntentObjectKind kind, String name) {
         objectsOf(kind).remove(kind.plural() + "/" + name);
     }
 
     @Override
-    public void onList(IntentKind kind, Set<String> names) {
+    public void onList(IntentObjectKind kind, Set<String> names) {
         objectsOf(kind)
                 .values()
                 .removeIf(each -> each.kind() == kind && !names.contains(each.name()));
     }
 
-    private Map<String, ObservedKubeObject> objectsOf(IntentKind kind) {
+    private Map<String, ObservedKubeObject> objectsOf(IntentObjectKind kind) {
         return AcceptedConditions.KINDS_WITH_STATUS.contains(kind) ? objects : objectsWithoutStatus;
     }
 
     /** Updates the parsed objects of the cluster and the intent that was assembled from them. */
-    public void updateIntent(DeclaredObjects.Snapshot declared, IntentResult result) {
-        var now = KubernetesIntent.of(declared, result);
+    public void updateIntent(IntentSourceReadResult.Snapshot declared, IntentResult result) {
+        var now = IntentWithErrors.of(declared, result);
         if (!now.equals(currentIntent)) {
             currentIntent = now;
             updates.release();
@@ -204,7 +206,7 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
     }
 
     /** Updates the conditions that describe the cluster set. */
-    public void updateClusterSet(ClusterSetStatus now) {
+    public void updateClusterSet(MemberClusterConditions now) {
         if (!now.equals(clusterSet)) {
             clusterSet = now;
             updates.release();
@@ -288,7 +290,9 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
         var found =
                 debouncer.dueChanges(
                         snapshot.values(),
-                        object -> ClusterSetStatus.addTo(calculator.of(object), object, clusterSet),
+                        object ->
+                                MemberClusterConditions.addTo(
+                                        calculator.of(object), object, clusterSet),
                         now(),
                         wallClock());
         // Batches can be hours apart, so each has its own connection.

@@ -3,8 +3,8 @@
 package io.selvedge.kube.status;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.kube.status.StatusCondition.Status;
 import io.selvedge.kube.status.StatusCondition.TunnelCount;
 import java.time.DateTimeException;
@@ -28,11 +28,11 @@ import org.jspecify.annotations.Nullable;
  * @param declared the object's content, parsed like a manifest
  */
 record ObservedKubeObject(
-        IntentKind kind,
+        IntentObjectKind kind,
         String name,
         String uid,
         long generation,
-        DeclaredObjects.Snapshot declared,
+        IntentSourceReadResult.Snapshot declared,
         SortedMap<ConditionType, StoredCondition> conditions) {
     /**
      * The prefix that distinguishes Selvedge's condition types on a Node from those of other
@@ -56,7 +56,9 @@ record ObservedKubeObject(
     }
 
     static ObservedKubeObject of(
-            IntentKind kind, GenericKubernetesResource object, DeclaredObjects.Snapshot declared) {
+            IntentObjectKind kind,
+            GenericKubernetesResource object,
+            IntentSourceReadResult.Snapshot declared) {
         var metadata = object.getMetadata();
         return new ObservedKubeObject(
                 kind,
@@ -87,7 +89,7 @@ record ObservedKubeObject(
     }
 
     boolean isNode() {
-        return kind == IntentKind.NODE;
+        return kind == IntentObjectKind.NODE;
     }
 
     ObservedKubeObject withConditions(SortedMap<ConditionType, StoredCondition> newConditions) {
@@ -110,7 +112,7 @@ record ObservedKubeObject(
                         conditions.values().stream().map(StoredCondition::generation).toList()));
         var ready = conditions.get(ConditionType.READY);
         // The status of a GlobalService has no field for the readiness.
-        if (ready != null && kind != IntentKind.GLOBAL_SERVICE) {
+        if (ready != null && kind != IntentObjectKind.GLOBAL_SERVICE) {
             status.put("ready", ready.value().status().toString());
             var tunnels = ready.value().tunnels();
             if (tunnels != null) {
@@ -137,7 +139,7 @@ record ObservedKubeObject(
 
     /** Extracts Selvedge's conditions from the status of an object. */
     private static SortedMap<ConditionType, StoredCondition> conditions(
-            IntentKind kind, Map<?, ?> status) {
+            IntentObjectKind kind, Map<?, ?> status) {
         var conditions = new TreeMap<ConditionType, StoredCondition>();
         if (status.get("conditions") instanceof List<?> conditionList) {
             for (var each : conditionList) {
@@ -164,8 +166,8 @@ record ObservedKubeObject(
                 time(text(condition, "lastTransitionTime")));
     }
 
-    private static String type(IntentKind kind, ConditionType conditionType) {
-        return kind == IntentKind.NODE
+    private static String type(IntentObjectKind kind, ConditionType conditionType) {
+        return kind == IntentObjectKind.NODE
                 ? NODE_CONDITION_PREFIX + conditionType.typeName()
                 : conditionType.typeName();
     }

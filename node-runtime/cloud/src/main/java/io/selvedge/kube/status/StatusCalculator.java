@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param reports the results in the poll, by node name
  */
 record StatusCalculator(
-        KubernetesIntent desired,
+        IntentWithErrors desired,
         Set<String> locations,
         @Nullable FabricHealth poll,
         Map<String, NodeCheckResult> reports) {
@@ -57,20 +57,21 @@ record StatusCalculator(
                     "NotPolled",
                     "the nodes cannot be polled for their health at the moment");
 
-    StatusCalculator(KubernetesIntent desired, Set<String> locations, @Nullable FabricHealth poll) {
+    StatusCalculator(IntentWithErrors desired, Set<String> locations, @Nullable FabricHealth poll) {
         this(desired, locations, poll, poll == null ? Map.of() : poll.nodesByName());
     }
 
     /** Two endpoints that should be able to reach each other, ordered by name. */
-    private record EndpointPair(String low, String high) implements Comparable<EndpointPair> {
-        static EndpointPair of(String one, String other) {
+    private record ExpectedReachablePair(String low, String high)
+            implements Comparable<ExpectedReachablePair> {
+        static ExpectedReachablePair of(String one, String other) {
             return one.compareTo(other) < 0
-                    ? new EndpointPair(one, other)
-                    : new EndpointPair(other, one);
+                    ? new ExpectedReachablePair(one, other)
+                    : new ExpectedReachablePair(other, one);
         }
 
         @Override
-        public int compareTo(EndpointPair other) {
+        public int compareTo(ExpectedReachablePair other) {
             int byLow = low.compareTo(other.low);
             return byLow != 0 ? byLow : high.compareTo(other.high);
         }
@@ -235,14 +236,14 @@ record StatusCalculator(
                     new TunnelCount(0, 0));
         }
 
-        var unreachable = new TreeSet<EndpointPair>();
+        var unreachable = new TreeSet<ExpectedReachablePair>();
         reports.forEach((node, report) -> {
             var endpoint = connectors.contains(node) ? CONNECTORS : node;
             for (var peer :
                     endpoints.contains(endpoint) ? report.unresponsive() : List.<String>of()) {
                 var other = connectors.contains(peer) ? CONNECTORS : peer;
                 if (endpoints.contains(other) && !other.equals(endpoint)) {
-                    unreachable.add(EndpointPair.of(endpoint, other));
+                    unreachable.add(ExpectedReachablePair.of(endpoint, other));
                 }
             }
         });
@@ -346,7 +347,8 @@ record StatusCalculator(
      * cannot reach a connector. This applies if the cloud uses Flannel or Calico: cloud nodes then
      * have no tunnels to edges, and their traffic passes through the connector.
      */
-    private List<EndpointPair> unreachableViaConnector(Set<String> endpoints, Intent intent) {
+    private List<ExpectedReachablePair> unreachableViaConnector(
+            Set<String> endpoints, Intent intent) {
         var cloud = intent.fabric().cloud();
         if (cloud == null || cloud.cni() == Cni.SELVEDGE) {
             return List.of();
@@ -370,7 +372,7 @@ record StatusCalculator(
                                         edge.roles().contains(Role.EDGE)
                                                 && (lostConnector.test(node.name())
                                                         || lostConnector.test(edge.name())))
-                                .map(edge -> EndpointPair.of(node.name(), edge.name())))
+                                .map(edge -> ExpectedReachablePair.of(node.name(), edge.name())))
                 .toList();
     }
 }

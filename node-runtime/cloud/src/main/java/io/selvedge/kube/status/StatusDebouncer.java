@@ -54,7 +54,7 @@ final class StatusDebouncer {
     private static final Set<String> CONFIGURATION_REASONS =
             Set.of("NotJoined", "NotAccepted", "NoTunnels");
 
-    private final Map<String, WriteLimiter> limiters = new HashMap<>();
+    private final Map<String, ObjectDebounceState> limiters = new HashMap<>();
 
     /**
      * The status changes that are due to be written.
@@ -67,7 +67,7 @@ final class StatusDebouncer {
     private record PendingStatus(Status status, Instant due) {}
 
     /** The rate limit and debounce state for one generation of one object. */
-    private static final class WriteLimiter {
+    private static final class ObjectDebounceState {
         private final String uid;
         private final long generation;
         private final Map<ConditionType, PendingStatus> pendingByType =
@@ -75,7 +75,7 @@ final class StatusDebouncer {
         private final TokenBucket writes;
         private Instant lastWrite;
 
-        WriteLimiter(ObservedKubeObject object, Instant now) {
+        ObjectDebounceState(ObservedKubeObject object, Instant now) {
             this.uid = object.uid();
             this.generation = object.generation();
             this.writes = new TokenBucket(WRITE_RATE, now);
@@ -142,7 +142,7 @@ final class StatusDebouncer {
             }
             var limiter = limiters.get(object.location());
             if (limiter == null || !limiter.isOf(object)) {
-                limiter = new WriteLimiter(object, now);
+                limiter = new ObjectDebounceState(object, now);
                 limiters.put(object.location(), limiter);
             }
             var next = object.withConditions(next(object, conditions, limiter, now, wallClock));
@@ -181,7 +181,7 @@ final class StatusDebouncer {
         return ready != null && CONFIGURATION_REASONS.contains(ready.value().reason());
     }
 
-    private static Instant earliest(Instant nextCheck, WriteLimiter limiter, Instant now) {
+    private static Instant earliest(Instant nextCheck, ObjectDebounceState limiter, Instant now) {
         return limiter.pendingByType.values().stream()
                 .map(PendingStatus::due)
                 .filter(due -> due.isAfter(now) && due.isBefore(nextCheck))
@@ -192,7 +192,7 @@ final class StatusDebouncer {
     private static SortedMap<ConditionType, StoredCondition> next(
             ObservedKubeObject object,
             SortedMap<ConditionType, StatusCondition> conditions,
-            WriteLimiter limiter,
+            ObjectDebounceState limiter,
             Instant now,
             Instant wallClock) {
         var next = new TreeMap<ConditionType, StoredCondition>();

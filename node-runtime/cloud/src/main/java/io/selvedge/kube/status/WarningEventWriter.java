@@ -23,7 +23,7 @@ final class WarningEventWriter implements ControlLoop.Task {
 
     private final KubeApiConnectionConfig access;
     private final Map<String, ObservedKubeObject> objects;
-    private final Supplier<@Nullable KubernetesIntent> intent;
+    private final Supplier<@Nullable IntentWithErrors> intent;
     private final LoopClock clock;
     private final WarningEventSchedule schedule = new WarningEventSchedule();
 
@@ -38,7 +38,7 @@ final class WarningEventWriter implements ControlLoop.Task {
     WarningEventWriter(
             KubeApiConnectionConfig access,
             Map<String, ObservedKubeObject> objects,
-            Supplier<@Nullable KubernetesIntent> intent,
+            Supplier<@Nullable IntentWithErrors> intent,
             LoopClock clock) {
         this.access = access;
         this.objects = objects;

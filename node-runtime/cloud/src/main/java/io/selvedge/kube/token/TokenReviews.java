@@ -9,7 +9,7 @@ import io.fabric8.kubernetes.api.model.authentication.TokenReviewStatus;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.enrollment.BoundServiceAccountToken;
-import io.selvedge.enrollment.TokenSettings;
+import io.selvedge.enrollment.ServiceAccountJoinSettings;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.join.JoinRejectedException;
@@ -46,14 +46,14 @@ public final class TokenReviews
     /** The maximum time that a request waits for earlier requests to finish. */
     private static final Duration QUEUE_TIMEOUT = Duration.ofSeconds(30);
 
-    private final TokenSettings settings;
+    private final ServiceAccountJoinSettings settings;
     private final String audience;
     private final Semaphore permit = new Semaphore(1, true);
     private volatile @Nullable KubeApiClient client;
 
-    public TokenReviews(TokenSettings settings, String fabric) {
+    public TokenReviews(ServiceAccountJoinSettings settings, String fabric) {
         this.settings = settings;
-        this.audience = TokenSettings.audience(fabric);
+        this.audience = ServiceAccountJoinSettings.audience(fabric);
     }
 
     @Override

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.actors.audit.AuditRetention;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.files.AuthorityDirectories.KubernetesSource;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
@@ -70,7 +70,7 @@ class AuthoritySettingsTest {
                                 Path.of("/s"),
                                 new KubernetesSource(
                                         new KubeApiConnectionConfig(Path.of("/k")),
-                                        EnumSet.allOf(IntentKind.class),
+                                        EnumSet.allOf(IntentObjectKind.class),
                                         0.1)));
         assertThat(
                         load("selvedge.node.authority.mcs = off\nselvedge.node.intent { kubernetes = in-cluster, "
@@ -78,7 +78,7 @@ class AuthoritySettingsTest {
                                 .directories())
                 .extracting(AuthorityDirectories::cluster)
                 .extracting(AuthorityDirectories.KubernetesSource::kinds)
-                .isEqualTo(EnumSet.complementOf(EnumSet.of(IntentKind.SERVICE_EXPORT)));
+                .isEqualTo(EnumSet.complementOf(EnumSet.of(IntentObjectKind.SERVICE_EXPORT)));
         var withoutServices = "selvedge.node.authority.services = off\n";
         var inPod =
                 load(withoutServices + "selvedge.node.intent { kubernetes = in-cluster, " + rest)
@@ -88,7 +88,7 @@ class AuthoritySettingsTest {
                 .isEqualTo(
                         new KubernetesSource(
                                 new KubeApiConnectionConfig(null),
-                                IntentKind.withoutServices(),
+                                IntentObjectKind.withoutServices(),
                                 0.1));
         assertThatThrownBy(
                         () -> load("selvedge.node.intent { kubernetes = /k, folder = /f, " + rest))

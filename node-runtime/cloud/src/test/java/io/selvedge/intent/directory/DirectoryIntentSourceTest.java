@@ -5,8 +5,8 @@ package io.selvedge.intent.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentSource;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.manifest.IntentSourceContract;
 import io.selvedge.intent.manifest.SampleManifests;
 import java.io.IOException;
@@ -57,7 +57,7 @@ class DirectoryIntentSourceTest extends IntentSourceContract {
             await().until(() -> edges(last()) == 2);
 
             Files.move(directory(), temp.resolve("away"));
-            await().until(() -> last() instanceof DeclaredObjects.Unreadable);
+            await().until(() -> last() instanceof IntentSourceReadResult.Unreadable);
             Files.move(temp.resolve("away"), directory());
             await().until(() -> edges(last()) == 2);
             change(3);
@@ -115,13 +115,13 @@ class DirectoryIntentSourceTest extends IntentSourceContract {
         for (int round = 0;
                 round < 500 || (!sawDirectoryMissing() && System.nanoTime() < deadline);
                 round++) {
-            updates.add(new ManifestDirectory(directory()).declared());
+            updates.add(new ManifestDirectoryReader(directory()).declared());
         }
         done.set(true);
         mover.join();
 
         assertThat(updates).allMatch(each -> edges(each) == -1 || edges(each) == 20);
-        assertThat(updates).anyMatch(DeclaredObjects.Unreadable.class::isInstance);
+        assertThat(updates).anyMatch(IntentSourceReadResult.Unreadable.class::isInstance);
     }
 
     @Test
@@ -143,7 +143,7 @@ class DirectoryIntentSourceTest extends IntentSourceContract {
     }
 
     private boolean sawDirectoryMissing() {
-        return updates.stream().anyMatch(DeclaredObjects.Unreadable.class::isInstance);
+        return updates.stream().anyMatch(IntentSourceReadResult.Unreadable.class::isInstance);
     }
 
     private void moveBackAndForth(AtomicBoolean done) {

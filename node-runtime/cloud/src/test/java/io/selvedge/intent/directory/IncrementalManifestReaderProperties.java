@@ -4,9 +4,9 @@ package io.selvedge.intent.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.manifest.SampleManifests;
 import java.io.IOException;
@@ -39,7 +39,7 @@ class IncrementalManifestReaderProperties {
         Files.writeString(
                 path.resolve("pod.yaml"),
                 "{ apiVersion: v1, kind: Pod, metadata: { name: p }, spec: { nodeName: n1 } }");
-        var directory = new ManifestDirectory(path);
+        var directory = new ManifestDirectoryReader(path);
         var reader = new IncrementalManifestReader(directory);
         var cache = new IntentAssembler.Cache();
         var last = LastGoodObjects.EMPTY;
@@ -51,9 +51,9 @@ class IncrementalManifestReaderProperties {
                 case 2 -> Files.writeString(file, "kind: [");
                 default -> Files.writeString(file, text(number, random));
             }
-            var all = (DeclaredObjects.Snapshot) directory.declared();
+            var all = (IntentSourceReadResult.Snapshot) directory.declared();
 
-            var read = (DeclaredObjects.Snapshot) reader.declared();
+            var read = (IntentSourceReadResult.Snapshot) reader.declared();
             var result = IntentAssembler.assemble("intent", read, last, cache);
 
             assertThat(read.declarations()).containsExactlyInAnyOrderElementsOf(all.declarations());

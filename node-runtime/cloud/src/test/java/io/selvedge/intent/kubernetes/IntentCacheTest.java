@@ -5,9 +5,9 @@ package io.selvedge.intent.kubernetes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.IntentKind;
-import io.selvedge.intent.RejectedChangeRestriction;
+import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.intent.IntentSourceReadResult;
+import io.selvedge.intent.RejectedChangeAccessRemoval;
 import io.selvedge.intent.manifest.ManifestReader;
 import java.time.Duration;
 import java.time.Instant;
@@ -37,7 +37,7 @@ class IntentCacheTest {
     /** Creates a cache that restarts from the given resource version and the given objects. */
     private static IntentCache restartedCache(long version, CachedObject... before) {
         return new IntentCache(
-                EnumSet.allOf(IntentKind.class),
+                EnumSet.allOf(IntentObjectKind.class),
                 Stream.of(before).flatMap(each -> each.declared().declarations().stream()).toList(),
                 version,
                 () -> new BulkDeletionLimit(0.1, Duration.ofMinutes(1)));
@@ -45,29 +45,29 @@ class IntentCacheTest {
 
     @Test
     void hasNoDesiredStateUntilAllKindsAreListed() {
-        cache.apply(IntentKind.NODE, list(5, nodes(1, 2)), now);
-        cache.apply(IntentKind.FABRIC, list(5), now);
+        cache.apply(IntentObjectKind.NODE, list(5, nodes(1, 2)), now);
+        cache.apply(IntentObjectKind.FABRIC, list(5), now);
 
-        assertThat(cache.declared()).isInstanceOf(DeclaredObjects.Unreadable.class);
+        assertThat(cache.declared()).isInstanceOf(IntentSourceReadResult.Unreadable.class);
     }
 
     @Test
     void appliesWatchEventsAsTheyArrive() {
         listCluster(10, 3);
-        cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(4, 11)), now);
-        cache.apply(IntentKind.NODE, new WatchUpdate.Deleted("node1", 12), now);
-        cache.apply(IntentKind.NODE, new WatchUpdate.Bookmark(20), now);
+        cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(node(4, 11)), now);
+        cache.apply(IntentObjectKind.NODE, new WatchUpdate.Deleted("node1", 12), now);
+        cache.apply(IntentObjectKind.NODE, new WatchUpdate.Bookmark(20), now);
         advance(Duration.ofSeconds(1));
 
         assertThat(desiredNodes()).containsExactly("node2", "node3", "node4");
         assertThat(errors()).isEmpty();
-        assertThat(cache.version(IntentKind.NODE)).isEqualTo(20);
+        assertThat(cache.version(IntentObjectKind.NODE)).isEqualTo(20);
     }
 
     @Test
     void appliesMissedDeletionFromNextList() {
         listCluster(10, 20);
-        cache.apply(IntentKind.NODE, list(90, nodes(2, 20)), now);
+        cache.apply(IntentObjectKind.NODE, list(90, nodes(2, 20)), now);
 
         assertThat(desiredNodes()).hasSize(19).doesNotContain("node1");
         assertThat(errors()).isEmpty();
@@ -76,7 +76,7 @@ class IntentCacheTest {
     @Test
     void defersMassDeletionUntilConfirmed() {
         listCluster(10, 20);
-        cache.apply(IntentKind.NODE, list(90, nodes(4, 20)), now);
+        cache.apply(IntentObjectKind.NODE, list(90, nodes(4, 20)), now);
 
         assertThat(frozenNodes()).containsExactly("node1", "node2", "node3");
         assertThat(errors())
@@ -86,9 +86,9 @@ class IntentCacheTest {
                         "nodes: 3 of 20 objects were deleted at once; these nodes have lost their"
                                 + " Communities and cloud access, but their keys are not revoked yet: node1,");
         assertThat(whole().unconfirmed())
-                .extracting(DeclaredObjects.Rejection::restriction)
+                .extracting(IntentSourceReadResult.Rejection::restriction)
                 .hasSize(3)
-                .containsOnly(new RejectedChangeRestriction.NodeDeleted());
+                .containsOnly(new RejectedChangeAccessRemoval.NodeDeleted());
 
         confirm(errors().getFirst(), 91);
         assertThat(frozenNodes()).isEmpty();
@@ -98,9 +98,9 @@ class IntentCacheTest {
     @Test
     void ignoresConfirmationOfEarlierDeletion() {
         listCluster(10, 20);
-        cache.apply(IntentKind.NODE, list(90, nodes(4, 20)), now);
+        cache.apply(IntentObjectKind.NODE, list(90, nodes(4, 20)), now);
         var old = errors().getFirst();
-        cache.apply(IntentKind.NODE, list(95, nodes(7, 20)), now.plusSeconds(5));
+        cache.apply(IntentObjectKind.NODE, list(95, nodes(7, 20)), now.plusSeconds(5));
         confirm(old, 96);
 
         assertThat(frozenNodes()).hasSize(6);
@@ -110,7 +110,7 @@ class IntentCacheTest {
     void defersBurstOfIndividualDeletions() {
         listCluster(10, 20);
         for (int i = 1; i <= 5; i++) {
-            cache.apply(IntentKind.NODE, new WatchUpdate.Deleted("node" + i, 10 + i), now);
+            cache.apply(IntentObjectKind.NODE, new WatchUpdate.Deleted("node" + i, 10 + i), now);
             advance(Duration.ofMillis(900));
             assertThat(desiredNodes()).hasSize(20);
         }
@@ -122,13 +122,13 @@ class IntentCacheTest {
     void defersSlowDeletionsThatExceedTheLimit() {
         listCluster(10, 20);
         for (int i = 1; i <= 5; i++) {
-            cache.apply(IntentKind.NODE, new WatchUpdate.Deleted("node" + i, 10 + i), now);
+            cache.apply(IntentObjectKind.NODE, new WatchUpdate.Deleted("node" + i, 10 + i), now);
             advance(Duration.ofSeconds(2));
         }
         assertThat(frozenNodes()).containsExactly("node3", "node4", "node5");
 
         advance(Duration.ofMinutes(2));
-        cache.apply(IntentKind.NODE, new WatchUpdate.Deleted("node6", 20), now);
+        cache.apply(IntentObjectKind.NODE, new WatchUpdate.Deleted("node6", 20), now);
         advance(Duration.ofSeconds(1));
         assertThat(frozenNodes()).hasSize(3);
         assertThat(desiredNodes()).doesNotContain("node6");
@@ -137,10 +137,10 @@ class IntentCacheTest {
     @Test
     void appliesDeletionDespiteConstantChurn() {
         listCluster(10, 20);
-        cache.apply(IntentKind.NODE, new WatchUpdate.Deleted("node1", 11), now);
+        cache.apply(IntentObjectKind.NODE, new WatchUpdate.Deleted("node1", 11), now);
         for (int i = 12; i < 36; i += 2) {
-            cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(30, i)), now);
-            cache.apply(IntentKind.NODE, new WatchUpdate.Deleted("node30", i + 1), now);
+            cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(node(30, i)), now);
+            cache.apply(IntentObjectKind.NODE, new WatchUpdate.Deleted("node30", i + 1), now);
             advance(Duration.ofMillis(900));
         }
         assertThat(desiredNodes()).doesNotContain("node1");
@@ -150,8 +150,8 @@ class IntentCacheTest {
     @Test
     void cancelsDeferredDeletionWhenNodeReappears() {
         listCluster(10, 20);
-        cache.apply(IntentKind.NODE, list(90, nodes(4, 20)), now);
-        cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(1, 91)), now);
+        cache.apply(IntentObjectKind.NODE, list(90, nodes(4, 20)), now);
+        cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(node(1, 91)), now);
 
         assertThat(frozenNodes()).containsExactly("node2", "node3");
         assertThat(desiredNodes()).contains("node1");
@@ -160,7 +160,7 @@ class IntentCacheTest {
     @Test
     void emptyListDeletesNothing() {
         listCluster(10, 1);
-        cache.apply(IntentKind.NODE, list(90), now);
+        cache.apply(IntentObjectKind.NODE, list(90), now);
 
         assertThat(frozenNodes()).containsExactly("node1");
     }
@@ -168,11 +168,14 @@ class IntentCacheTest {
     @Test
     void keepsDesiredStateWhenServerIsRestoredFromBackup() {
         listCluster(100, 3);
-        cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(2, 150, "10.244.99.0/24")), now);
-        cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(4, 160)), now);
+        cache.apply(
+                IntentObjectKind.NODE,
+                new WatchUpdate.Changed(node(2, 150, "10.244.99.0/24")),
+                now);
+        cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(node(4, 160)), now);
 
         var backup = List.of(node(1, 100), node(2, 100), node(3, 100));
-        cache.apply(IntentKind.NODE, new WatchUpdate.FullList(120, backup), now);
+        cache.apply(IntentObjectKind.NODE, new WatchUpdate.FullList(120, backup), now);
         assertThat(frozenNodes()).containsExactly("node2", "node4");
         assertThat(errors())
                 .singleElement()
@@ -180,16 +183,19 @@ class IntentCacheTest {
                 .startsWith("nodes: the API server has lost changes");
 
         // The kubelet updates its Node, which raises the resource version.
-        cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(2, 124)), now);
-        cache.apply(IntentKind.NODE, new WatchUpdate.FullList(125, backup), now);
+        cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(node(2, 124)), now);
+        cache.apply(IntentObjectKind.NODE, new WatchUpdate.FullList(125, backup), now);
         assertThat(frozenNodes()).containsExactly("node2", "node4");
 
         // Kubernetes loses contact with the kubelet, which is no confirmation either.
-        cache.apply(IntentKind.NODE, new WatchUpdate.Changed(unknown(node(2, 126))), now);
+        cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(unknown(node(2, 126))), now);
         assertThat(frozenNodes()).containsExactly("node2", "node4");
 
-        cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(2, 130, "10.244.99.0/24")), now);
-        cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(4, 131)), now);
+        cache.apply(
+                IntentObjectKind.NODE,
+                new WatchUpdate.Changed(node(2, 130, "10.244.99.0/24")),
+                now);
+        cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(node(4, 131)), now);
         assertThat(frozenNodes()).isEmpty();
         assertThat(desiredNodes()).containsExactly("node1", "node2", "node3", "node4");
     }
@@ -203,12 +209,12 @@ class IntentCacheTest {
         for (long version : List.of(155L, 1_000_000_100L)) {
             cache = restartedCache(0);
             listCluster(100, 20);
-            cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(21, 150)), now);
+            cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(node(21, 150)), now);
             if (version < 1000) {
-                cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(1, 151)), now);
+                cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(node(1, 151)), now);
             }
 
-            cache.apply(IntentKind.NODE, list(version, nodes(1, 20)), now);
+            cache.apply(IntentObjectKind.NODE, list(version, nodes(1, 20)), now);
             assertThat(frozenNodes()).contains("node21");
         }
     }
@@ -218,19 +224,19 @@ class IntentCacheTest {
         for (long version : List.of(12L, 140L, 1_000_000_100L)) {
             cache = restartedCache(0);
             listCluster(10, 20);
-            cache.apply(IntentKind.NODE, new WatchUpdate.Deleted("node1", 130), now);
-            cache.apply(IntentKind.NODE, new WatchUpdate.Deleted("node2", 131), now);
+            cache.apply(IntentObjectKind.NODE, new WatchUpdate.Deleted("node1", 130), now);
+            cache.apply(IntentObjectKind.NODE, new WatchUpdate.Deleted("node2", 131), now);
             advance(Duration.ofSeconds(1));
             assertThat(desiredNodes()).hasSize(18);
 
-            cache.apply(IntentKind.NODE, list(version, nodes(1, 20)), now);
-            cache.apply(IntentKind.NODE, list(version + 1, nodes(1, 20)), now);
+            cache.apply(IntentObjectKind.NODE, list(version, nodes(1, 20)), now);
+            cache.apply(IntentObjectKind.NODE, list(version + 1, nodes(1, 20)), now);
             assertThat(frozenNodes()).containsExactly("node1", "node2");
             assertThat(desiredNodes()).hasSize(18);
             var error = errors().getFirst();
             assertThat(error).startsWith("nodes: unexpected objects appeared on the API server");
 
-            cache.apply(IntentKind.NODE, new WatchUpdate.Deleted("node1", version + 2), now);
+            cache.apply(IntentObjectKind.NODE, new WatchUpdate.Deleted("node1", version + 2), now);
             assertThat(frozenNodes()).containsExactly("node2");
             confirm(errors().getFirst(), version + 3);
             assertThat(desiredNodes()).hasSize(19).contains("node2");
@@ -263,8 +269,8 @@ class IntentCacheTest {
         before.set(1, node(2, 1, "10.244.99.0/24"));
         before.add(fabric(1, ""));
         cache = restartedCache(100, before.toArray(CachedObject[]::new));
-        cache.apply(IntentKind.FABRIC, list(50, fabric(1, "")), now);
-        cache.apply(IntentKind.NODE, list(50, nodes(2, 21)), now);
+        cache.apply(IntentObjectKind.FABRIC, list(50, fabric(1, "")), now);
+        cache.apply(IntentObjectKind.NODE, list(50, nodes(2, 21)), now);
         listOthers(50);
 
         assertThat(frozenNodes()).containsExactly("node1", "node2", "node21");
@@ -278,17 +284,20 @@ class IntentCacheTest {
     @Test
     void deletesManyServicesImmediatelyButReportsEmptyList() {
         listCluster(10, 1);
-        cache.apply(IntentKind.SERVICE, list(11, services(1, 20)), now);
+        cache.apply(IntentObjectKind.SERVICE, list(11, services(1, 20)), now);
         for (int i = 1; i <= 9; i++) {
-            cache.apply(IntentKind.SERVICE, new WatchUpdate.Deleted("shop/till" + i, 11 + i), now);
+            cache.apply(
+                    IntentObjectKind.SERVICE,
+                    new WatchUpdate.Deleted("shop/till" + i, 11 + i),
+                    now);
         }
         assertThat(whole().declarations()).hasSize(2 + 11);
 
-        cache.apply(IntentKind.SERVICE, list(90, services(18, 20)), now);
+        cache.apply(IntentObjectKind.SERVICE, list(90, services(18, 20)), now);
         assertThat(whole().declarations()).hasSize(2 + 3);
         assertThat(errors()).isEmpty();
 
-        cache.apply(IntentKind.SERVICE, list(91), now);
+        cache.apply(IntentObjectKind.SERVICE, list(91), now);
         assertThat(whole().unconfirmed()).hasSize(3);
         assertThat(errors()).singleElement().asString().contains("may have lost its data");
     }
@@ -296,9 +305,10 @@ class IntentCacheTest {
     @Test
     void appliesEveryObservedDeletionOfCommunitiesImmediately() {
         listCluster(10, 3);
-        cache.apply(IntentKind.COMMUNITY, list(20, communities(3)), now);
+        cache.apply(IntentObjectKind.COMMUNITY, list(20, communities(3)), now);
         for (int i = 1; i <= 3; i++) {
-            cache.apply(IntentKind.COMMUNITY, new WatchUpdate.Deleted("line" + i, 20 + i), now);
+            cache.apply(
+                    IntentObjectKind.COMMUNITY, new WatchUpdate.Deleted("line" + i, 20 + i), now);
             assertThat(whole().declarations()).hasSize(4 + 3 - i);
             assertThat(errors()).isEmpty();
         }
@@ -308,9 +318,9 @@ class IntentCacheTest {
     void appliesDeletionsOfCommunitiesDuringDowntime() {
         for (int remaining : List.of(1, 0)) {
             cache = restartedCache(20, communities(3));
-            cache.apply(IntentKind.FABRIC, list(30, fabric(5, "")), now);
-            cache.apply(IntentKind.NODE, list(30, nodes(1, 3)), now);
-            listOthersWith(IntentKind.COMMUNITY, list(30, communities(remaining)));
+            cache.apply(IntentObjectKind.FABRIC, list(30, fabric(5, "")), now);
+            cache.apply(IntentObjectKind.NODE, list(30, nodes(1, 3)), now);
+            listOthersWith(IntentObjectKind.COMMUNITY, list(30, communities(remaining)));
 
             assertThat(whole().declarations()).hasSize(4 + remaining);
             assertThat(errors()).isEmpty();
@@ -321,13 +331,13 @@ class IntentCacheTest {
     void retainsCommunitiesThatAnEmptiedOrRestoredServerOmits() {
         for (var fabrics : List.of(list(30), list(15, fabric(5, "")))) {
             cache = restartedCache(20, communities(3));
-            cache.apply(IntentKind.FABRIC, fabrics, now);
-            cache.apply(IntentKind.NODE, list(fabrics.version()), now);
+            cache.apply(IntentObjectKind.FABRIC, fabrics, now);
+            cache.apply(IntentObjectKind.NODE, list(fabrics.version()), now);
             listOthers(fabrics.version());
 
             assertThat(whole().unconfirmed())
                     .filteredOn(each -> each.restriction() == null)
-                    .extracting(DeclaredObjects.Rejection::key)
+                    .extracting(IntentSourceReadResult.Rejection::key)
                     .contains("Community line1", "Community line2", "Community line3");
         }
     }
@@ -337,12 +347,12 @@ class IntentCacheTest {
         listCluster(10, 1);
         var pools =
                 IntStream.rangeClosed(1, 5)
-                        .mapToObj(
-                                i -> object(IntentKind.POOL, "pool" + i, Map.of("disabled", true)))
+                        .mapToObj(i ->
+                                object(IntentObjectKind.POOL, "pool" + i, Map.of("disabled", true)))
                         .toArray(CachedObject[]::new);
-        cache.apply(IntentKind.POOL, list(20, pools), now);
+        cache.apply(IntentObjectKind.POOL, list(20, pools), now);
         for (int i = 1; i <= 3; i++) {
-            cache.apply(IntentKind.POOL, new WatchUpdate.Deleted("pool" + i, 20 + i), now);
+            cache.apply(IntentObjectKind.POOL, new WatchUpdate.Deleted("pool" + i, 20 + i), now);
         }
 
         assertThat(whole().declarations()).hasSize(2 + 2);
@@ -353,24 +363,24 @@ class IntentCacheTest {
     void needsNoConfirmationForUnsupportedKindsAfterRestore() {
         listCluster(10, 1);
         cache.apply(
-                IntentKind.ADMIN_POLICY,
-                list(20, object(IntentKind.ADMIN_POLICY, "deny", Map.of())),
+                IntentObjectKind.ADMIN_POLICY,
+                list(20, object(IntentObjectKind.ADMIN_POLICY, "deny", Map.of())),
                 now);
         assertThat(errors()).singleElement().asString().contains("is not enforced");
 
-        cache.apply(IntentKind.ADMIN_POLICY, list(12), now);
+        cache.apply(IntentObjectKind.ADMIN_POLICY, list(12), now);
         assertThat(errors()).isEmpty();
     }
 
     @Test
     void clusterIsAbsentOnlyAfterACertainDeletion() {
-        var shanghai = object(IntentKind.CLUSTER, "shanghai", Map.of());
+        var shanghai = object(IntentObjectKind.CLUSTER, "shanghai", Map.of());
         cache = restartedCache(100, fabric(10, ""), shanghai);
         listCluster(5, 1);
         assertThat(whole().lacks("Cluster", "shanghai")).as("after a restore").isFalse();
 
         cache = restartedCache(100, fabric(10, ""), shanghai);
-        EnumSet.allOf(IntentKind.class).forEach(kind -> cache.apply(kind, list(200), now));
+        EnumSet.allOf(IntentObjectKind.class).forEach(kind -> cache.apply(kind, list(200), now));
         assertThat(whole().lacks("Cluster", "shanghai")).as("on an emptied server").isFalse();
 
         cache = restartedCache(100, fabric(10, ""), shanghai);
@@ -381,10 +391,11 @@ class IntentCacheTest {
     @Test
     void observedPolicyDeletionAppliesAtOnce() {
         listCluster(10, 1);
-        cache.apply(IntentKind.POLICY, new WatchUpdate.Changed(policy("a", 11, "Ingress")), now);
+        cache.apply(
+                IntentObjectKind.POLICY, new WatchUpdate.Changed(policy("a", 11, "Ingress")), now);
         assertThat(whole().lacks("NetworkPolicy", "default/a")).isFalse();
 
-        cache.apply(IntentKind.POLICY, new WatchUpdate.Deleted("default/a", 12), now);
+        cache.apply(IntentObjectKind.POLICY, new WatchUpdate.Deleted("default/a", 12), now);
         assertThat(whole().lacks("NetworkPolicy", "default/a")).isTrue();
     }
 
@@ -395,17 +406,19 @@ class IntentCacheTest {
                 List.of(policy("a", 10, "Ingress"), policy("b", 20, "Ingress"), kept), kept);
         assertThat(unconfirmedKeys())
                 .containsExactly("NetworkPolicy default/a", "NetworkPolicy default/b");
-        assertThat(cache.replayVersion(IntentKind.POLICY)).isEqualTo(100);
-        assertThat(cache.acceptedVersion(IntentKind.POLICY)).isZero();
+        assertThat(cache.replayVersion(IntentObjectKind.POLICY)).isEqualTo(100);
+        assertThat(cache.acceptedVersion(IntentObjectKind.POLICY)).isZero();
 
-        cache.apply(IntentKind.POLICY, new WatchUpdate.DeletedWhileUnwatched("default/a"), now);
-        cache.apply(IntentKind.POLICY, new WatchUpdate.DeletedWhileUnwatched("default/c"), now);
+        cache.apply(
+                IntentObjectKind.POLICY, new WatchUpdate.DeletedWhileUnwatched("default/a"), now);
+        cache.apply(
+                IntentObjectKind.POLICY, new WatchUpdate.DeletedWhileUnwatched("default/c"), now);
         assertThat(unconfirmedKeys()).containsExactly("NetworkPolicy default/b");
         assertThat(whole().lacks("NetworkPolicy", "default/c")).isFalse();
 
         confirm(errors().getFirst(), 201);
         assertThat(whole().lacks("NetworkPolicy", "default/b")).isTrue();
-        assertThat(cache.acceptedVersion(IntentKind.POLICY)).isEqualTo(200);
+        assertThat(cache.acceptedVersion(IntentObjectKind.POLICY)).isEqualTo(200);
     }
 
     @Test
@@ -434,9 +447,9 @@ class IntentCacheTest {
 
         for (long version : List.of(50L, 150L)) {
             cache = restartedCache(5, fabric(90, ""));
-            cache.acceptedUpTo(IntentKind.FABRIC, 100);
+            cache.acceptedUpTo(IntentObjectKind.FABRIC, 100);
             cache.apply(
-                    IntentKind.FABRIC,
+                    IntentObjectKind.FABRIC,
                     list(200, cachedObject("beijing", version, "", manifest)),
                     now);
             assertThat(cache.needsPods()).as("at version %d", version).isEqualTo(version < 100);
@@ -446,24 +459,25 @@ class IntentCacheTest {
     /** Restarts with policies that were accepted at version 100, and lists at version 200. */
     private void restartWithPolicies(List<CachedObject> stored, CachedObject... listed) {
         cache = restartedCache(5, stored.toArray(CachedObject[]::new));
-        cache.acceptedUpTo(IntentKind.POLICY, 100);
-        cache.apply(IntentKind.FABRIC, list(200, fabric(1, "")), now);
-        cache.apply(IntentKind.NODE, list(200, nodes(1, 1)), now);
-        listOthersWith(IntentKind.POLICY, list(200, listed));
+        cache.acceptedUpTo(IntentObjectKind.POLICY, 100);
+        cache.apply(IntentObjectKind.FABRIC, list(200, fabric(1, "")), now);
+        cache.apply(IntentObjectKind.NODE, list(200, nodes(1, 1)), now);
+        listOthersWith(IntentObjectKind.POLICY, list(200, listed));
     }
 
     private List<String> unconfirmedKeys() {
-        return whole().unconfirmed().stream().map(DeclaredObjects.Rejection::key).toList();
+        return whole().unconfirmed().stream().map(IntentSourceReadResult.Rejection::key).toList();
     }
 
     private static CachedObject policy(String name, long version, String type) {
         var declared =
-                object(IntentKind.POLICY, name, Map.of("policyTypes", List.of(type))).declared();
+                object(IntentObjectKind.POLICY, name, Map.of("policyTypes", List.of(type)))
+                        .declared();
         return new CachedObject("default/" + name, version, declared, "");
     }
 
-    private void listOthersWith(IntentKind kind, WatchUpdate.FullList list) {
-        EnumSet.complementOf(EnumSet.of(IntentKind.FABRIC, IntentKind.NODE))
+    private void listOthersWith(IntentObjectKind kind, WatchUpdate.FullList list) {
+        EnumSet.complementOf(EnumSet.of(IntentObjectKind.FABRIC, IntentObjectKind.NODE))
                 .forEach(
                         each -> cache.apply(each, each == kind ? list : list(list.version()), now));
     }
@@ -471,11 +485,11 @@ class IntentCacheTest {
     private static CachedObject[] communities(int count) {
         var spec = Map.of("members", List.of("beijing.node1"));
         return IntStream.rangeClosed(1, count)
-                .mapToObj(i -> object(IntentKind.COMMUNITY, "line" + i, spec))
+                .mapToObj(i -> object(IntentObjectKind.COMMUNITY, "line" + i, spec))
                 .toArray(CachedObject[]::new);
     }
 
-    private static CachedObject object(IntentKind kind, String name, Map<String, ?> spec) {
+    private static CachedObject object(IntentObjectKind kind, String name, Map<String, ?> spec) {
         return cachedObject(
                 name,
                 11,
@@ -489,19 +503,19 @@ class IntentCacheTest {
 
     @Test
     void keepsConfirmationCodeWhileServicesChangeAfterRestore() {
-        cache.apply(IntentKind.SERVICE, list(90, services(1, 20)), now);
+        cache.apply(IntentObjectKind.SERVICE, list(90, services(1, 20)), now);
         listCluster(100, 3);
-        cache.apply(IntentKind.SERVICE, new WatchUpdate.Bookmark(150), now);
-        cache.apply(IntentKind.NODE, new WatchUpdate.Changed(node(4, 160)), now);
+        cache.apply(IntentObjectKind.SERVICE, new WatchUpdate.Bookmark(150), now);
+        cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(node(4, 160)), now);
 
-        cache.apply(IntentKind.NODE, list(120, nodes(1, 3)), now);
-        cache.apply(IntentKind.SERVICE, list(120, services(3, 22)), now);
+        cache.apply(IntentObjectKind.NODE, list(120, nodes(1, 3)), now);
+        cache.apply(IntentObjectKind.SERVICE, list(120, services(3, 22)), now);
         assertThat(errors())
                 .anyMatch(error -> error.contains("remains in effect: shop/till1, shop/till2;"))
                 .anyMatch(error -> error.contains("are ignored: shop/till21, shop/till22;"));
 
         var before = errors().getFirst();
-        cache.apply(IntentKind.SERVICE, new WatchUpdate.Deleted("shop/till21", 121), now);
+        cache.apply(IntentObjectKind.SERVICE, new WatchUpdate.Deleted("shop/till21", 121), now);
         confirm(before, 122);
         assertThat(errors()).isEmpty();
         assertThat(whole().declarations()).hasSize(1 + 3 + 19);
@@ -510,8 +524,8 @@ class IntentCacheTest {
     @Test
     void keepsObjectsWhenListPermissionIsDenied() {
         listCluster(10, 1);
-        cache.apply(IntentKind.SERVICE, list(11, services(1, 2)), now);
-        cache.apply(IntentKind.SERVICE, new WatchUpdate.ListDenied(), now);
+        cache.apply(IntentObjectKind.SERVICE, list(11, services(1, 2)), now);
+        cache.apply(IntentObjectKind.SERVICE, new WatchUpdate.ListDenied(), now);
         assertThat(whole().declarations()).hasSize(2 + 2);
         assertThat(errors())
                 .containsExactly(
@@ -519,7 +533,7 @@ class IntentCacheTest {
                                 + " remains in effect; run 'selvedge upgrade', or apply the"
                                 + " directory rbac of the Helm chart");
 
-        cache.apply(IntentKind.SERVICE, list(12, services(1, 1)), now);
+        cache.apply(IntentObjectKind.SERVICE, list(12, services(1, 1)), now);
         assertThat(whole().declarations()).hasSize(2 + 1);
         assertThat(errors()).isEmpty();
     }
@@ -545,13 +559,13 @@ class IntentCacheTest {
 
     /** Lists a cluster with a Fabric and the given number of nodes. */
     private void listCluster(long version, int nodes) {
-        cache.apply(IntentKind.FABRIC, list(version, fabric(version, "")), now);
-        cache.apply(IntentKind.NODE, list(version, nodes(1, nodes)), now);
+        cache.apply(IntentObjectKind.FABRIC, list(version, fabric(version, "")), now);
+        cache.apply(IntentObjectKind.NODE, list(version, nodes(1, nodes)), now);
         listOthers(version);
     }
 
     private void listOthers(long version) {
-        EnumSet.complementOf(EnumSet.of(IntentKind.FABRIC, IntentKind.NODE))
+        EnumSet.complementOf(EnumSet.of(IntentObjectKind.FABRIC, IntentObjectKind.NODE))
                 .forEach(kind -> cache.apply(kind, list(version), now));
     }
 
@@ -564,11 +578,13 @@ class IntentCacheTest {
         var number = CONFIRMATION.matcher(error);
         assertThat(number.find()).isTrue();
         cache.apply(
-                IntentKind.FABRIC, new WatchUpdate.Changed(fabric(version, number.group(1))), now);
+                IntentObjectKind.FABRIC,
+                new WatchUpdate.Changed(fabric(version, number.group(1))),
+                now);
     }
 
-    private DeclaredObjects.Snapshot whole() {
-        return (DeclaredObjects.Snapshot) cache.declared();
+    private IntentSourceReadResult.Snapshot whole() {
+        return (IntentSourceReadResult.Snapshot) cache.declared();
     }
 
     private List<String> desiredNodes() {

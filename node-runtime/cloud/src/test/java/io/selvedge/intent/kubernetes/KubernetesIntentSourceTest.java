@@ -8,8 +8,8 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -49,8 +49,8 @@ class KubernetesIntentSourceTest {
             {"type": "BOOKMARK", "object": {"apiVersion": "v1", "kind": "Node", "metadata": {"resourceVersion": "7"}}}
             """;
 
-    private final List<DeclaredObjects> updates = new CopyOnWriteArrayList<>();
-    private final List<List<IntentKind>> requestedKinds = new CopyOnWriteArrayList<>();
+    private final List<IntentSourceReadResult> updates = new CopyOnWriteArrayList<>();
+    private final List<List<IntentObjectKind>> requestedKinds = new CopyOnWriteArrayList<>();
     private final List<String> nodeWatches = new CopyOnWriteArrayList<>();
     private final AtomicInteger lists = new AtomicInteger();
     private final AtomicInteger heartbeats = new AtomicInteger();
@@ -137,7 +137,7 @@ class KubernetesIntentSourceTest {
                                 .formatted(server.getAddress().getPort()));
         return new KubernetesIntentSource(
                 new KubeApiConnectionConfig(kubeconfig),
-                EnumSet.allOf(IntentKind.class),
+                EnumSet.allOf(IntentObjectKind.class),
                 kinds -> {
                     requestedKinds.add(kinds);
                     return stored;
@@ -162,7 +162,7 @@ class KubernetesIntentSourceTest {
             });
             await().atMost(Duration.ofSeconds(20)).until(() -> updates.size() == 2);
         }
-        assertThat(updates).allMatch(DeclaredObjects.Snapshot.class::isInstance);
+        assertThat(updates).allMatch(IntentSourceReadResult.Snapshot.class::isInstance);
     }
 
     /** After a restart, a policy below the stored version that is not stored would be ignored. */
@@ -176,16 +176,16 @@ class KubernetesIntentSourceTest {
         try (var source = source()) {
             source.start(updates::add, HEARTBEAT, WATCH_TIMEOUT, () -> now);
             await().atMost(Duration.ofSeconds(20)).until(() -> heartbeats.get() > 0);
-            assertThat(version().of(IntentKind.POLICY).read()).isZero();
+            assertThat(version().of(IntentObjectKind.POLICY).read()).isZero();
 
-            stored = ((DeclaredObjects.Snapshot) updates.getLast()).declarations();
+            stored = ((IntentSourceReadResult.Snapshot) updates.getLast()).declarations();
 
             await().atMost(Duration.ofSeconds(20))
-                    .until(() -> version().of(IntentKind.POLICY).read() == 7);
+                    .until(() -> version().of(IntentObjectKind.POLICY).read() == 7);
         }
         // Only the start may visit the stored Services.
         assertThat(requestedKinds)
-                .filteredOn(kinds -> kinds.contains(IntentKind.SERVICE))
+                .filteredOn(kinds -> kinds.contains(IntentObjectKind.SERVICE))
                 .hasSize(1);
     }
 
@@ -205,7 +205,7 @@ class KubernetesIntentSourceTest {
             await().atMost(Duration.ofSeconds(40)).until(() -> version().read() == 9);
         }
 
-        assertThat(lists).hasValue(IntentKind.values().length);
+        assertThat(lists).hasValue(IntentObjectKind.values().length);
     }
 
     /** A watch ends early if the server restarts. */
@@ -216,7 +216,7 @@ class KubernetesIntentSourceTest {
             source.start(updates::add);
 
             await().atMost(Duration.ofSeconds(40))
-                    .until(() -> lists.get() > IntentKind.values().length);
+                    .until(() -> lists.get() > IntentObjectKind.values().length);
         }
     }
 
@@ -232,12 +232,12 @@ class KubernetesIntentSourceTest {
             now = now.plusSeconds(14);
             int before = nodeWatches.size();
             await().atMost(Duration.ofSeconds(40)).until(() -> nodeWatches.size() > before + 1);
-            assertThat(lists).hasValue(IntentKind.values().length);
+            assertThat(lists).hasValue(IntentObjectKind.values().length);
             assertThat(updates).hasSize(1);
 
             now = now.plusSeconds(2);
             await().atMost(Duration.ofSeconds(40))
-                    .until(() -> lists.get() > IntentKind.values().length);
+                    .until(() -> lists.get() > IntentObjectKind.values().length);
         }
     }
 
@@ -250,7 +250,7 @@ class KubernetesIntentSourceTest {
             await().atMost(Duration.ofSeconds(20)).until(() -> !updates.isEmpty());
         }
         assertThat(updates.getFirst())
-                .isInstanceOf(DeclaredObjects.Snapshot.class)
+                .isInstanceOf(IntentSourceReadResult.Snapshot.class)
                 .asString()
                 .contains("no permission to list and watch clusters.fabedge.io");
     }
@@ -264,7 +264,7 @@ class KubernetesIntentSourceTest {
             source.start(updates::add);
             await().atMost(Duration.ofSeconds(20)).until(() -> !updates.isEmpty());
         }
-        assertThat(((DeclaredObjects.Snapshot) updates.getFirst()).rejections())
+        assertThat(((IntentSourceReadResult.Snapshot) updates.getFirst()).rejections())
                 .hasSize(code == 404 ? 0 : 1);
     }
 
@@ -276,7 +276,7 @@ class KubernetesIntentSourceTest {
             source.start(updates::add);
             await().atMost(Duration.ofSeconds(20)).until(() -> !updates.isEmpty());
         }
-        assertThat(updates.getFirst()).isInstanceOf(DeclaredObjects.Snapshot.class);
+        assertThat(updates.getFirst()).isInstanceOf(IntentSourceReadResult.Snapshot.class);
     }
 
     @Test
@@ -288,7 +288,7 @@ class KubernetesIntentSourceTest {
             await().atMost(Duration.ofSeconds(20)).until(() -> !updates.isEmpty());
         }
         assertThat(updates.getFirst())
-                .isInstanceOf(DeclaredObjects.Unreadable.class)
+                .isInstanceOf(IntentSourceReadResult.Unreadable.class)
                 .asString()
                 .contains("communities.fabedge.io is not installed");
     }
@@ -325,11 +325,11 @@ class KubernetesIntentSourceTest {
         try (var source = source()) {
             source.start(updates::add);
             await().atMost(Duration.ofMinutes(1)).until(() -> !updates.isEmpty());
-            assertThat(updates).allMatch(DeclaredObjects.Unreadable.class::isInstance);
+            assertThat(updates).allMatch(IntentSourceReadResult.Unreadable.class::isInstance);
 
             denied = "none";
             await().atMost(Duration.ofMinutes(1))
-                    .until(() -> updates.getLast() instanceof DeclaredObjects.Snapshot);
+                    .until(() -> updates.getLast() instanceof IntentSourceReadResult.Snapshot);
         }
     }
 }

@@ -4,7 +4,7 @@ package io.selvedge.intent.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentSourceReadResult;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -21,8 +21,8 @@ import net.jqwik.api.Property;
 class ObjectCacheProperties {
     private static final int STEPS = 200;
     private static final int NAMES = 12;
-    private static final DeclaredObjects.Snapshot NOTHING =
-            new DeclaredObjects.Snapshot(List.of(), List.of());
+    private static final IntentSourceReadResult.Snapshot NOTHING =
+            new IntentSourceReadResult.Snapshot(List.of(), List.of());
 
     /** A simulated API server, and a cache that receives its watch events only while connected. */
     private static final class WatchScenario {

@@ -10,7 +10,7 @@ import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Role;
 import java.io.IOException;
@@ -100,7 +100,7 @@ class CloudAssemblyTest {
                                 node(
                                         "edge2",
                                         "%s, %s: '%s'"
-                                                .formatted(EDGE, CloudToEdgePolicy.LABEL, value),
+                                                .formatted(EDGE, CloudToEdgeAccess.LABEL, value),
                                         "10.244.3.0/24",
                                         "192.168.1.1"))
                         .intent();

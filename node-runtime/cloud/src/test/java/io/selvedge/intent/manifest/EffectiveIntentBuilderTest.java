@@ -5,16 +5,16 @@ package io.selvedge.intent.manifest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ManifestErrorSummary;
-import io.selvedge.intent.RejectedChangeRestriction;
+import io.selvedge.intent.RejectedChangeAccessRemoval;
 import io.selvedge.intent.UnknownReadinessNodeIndex;
-import io.selvedge.intent.directory.ManifestDirectory;
-import io.selvedge.intent.directory.ManifestDirectoryTest;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.intent.directory.ManifestDirectoryReader;
+import io.selvedge.intent.directory.ManifestDirectoryReaderTest;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
@@ -232,7 +232,7 @@ class EffectiveIntentBuilderTest {
         replace("node1.yaml", "labels: { ", "labels: { " + relay);
         assertThat(node("node1").roles()).contains(Role.RELAY);
 
-        replace("node1.yaml", relay, CloudToEdgePolicy.LABEL + ": \"false\", ");
+        replace("node1.yaml", relay, CloudToEdgeAccess.LABEL + ": \"false\", ");
         replace("node1.yaml", "10.244.1.0/24", podCidr);
         assertThat(podCidrs("node1")).isEqualTo("[10.244.1.0/24]");
         assertThat(node("node1").roles()).containsExactly(Role.EDGE);
@@ -260,17 +260,19 @@ class EffectiveIntentBuilderTest {
         assertThat(unknownNodes(reload())).containsExactly("node1");
         Files.delete(directory.resolve("node1.yaml"));
         var unconfirmed =
-                new DeclaredObjects.Rejection(
+                new IntentSourceReadResult.Rejection(
                         "Node node1",
                         new ManifestError("nodes", 0, 0, "", "were deleted", "confirm"),
-                        new RejectedChangeRestriction.NodeDeleted());
-        var files = (DeclaredObjects.Snapshot) new ManifestDirectory(directory).declared();
+                        new RejectedChangeAccessRemoval.NodeDeleted());
+        var files =
+                (IntentSourceReadResult.Snapshot) new ManifestDirectoryReader(directory).declared();
         effective.update(
-                "intent", new DeclaredObjects.Snapshot(files.declarations(), List.of(unconfirmed)));
+                "intent",
+                new IntentSourceReadResult.Snapshot(files.declarations(), List.of(unconfirmed)));
 
         restart();
         assertThat(unknownNodes(effective.stored("intent"))).isEmpty();
-        var stored = ManifestDirectoryTest.loaded(effective.stored("intent"));
+        var stored = ManifestDirectoryReaderTest.loaded(effective.stored("intent"));
         assertThat(stored.communities().values())
                 .flatExtracting(Intent.CommunityIntent::members)
                 .containsExactly("beijing.node2");
@@ -314,7 +316,7 @@ class EffectiveIntentBuilderTest {
         assertThat(reload().errors()).isEmpty();
         restart();
 
-        var stored = ManifestDirectoryTest.loaded(effective.stored("intent")).clusterSet();
+        var stored = ManifestDirectoryReaderTest.loaded(effective.stored("intent")).clusterSet();
         assertThat(List.of(stored.zone(), stored.region())).containsExactly("pudong", "east");
         assertThat(stored.clusters().values())
                 .flatExtracting(cluster -> cluster.exportNamespaces())
@@ -500,13 +502,15 @@ class EffectiveIntentBuilderTest {
 
     private IntentResult reload() throws IOException {
         return effective.update(
-                "intent", (DeclaredObjects.Snapshot) new ManifestDirectory(directory).declared());
+                "intent",
+                (IntentSourceReadResult.Snapshot)
+                        new ManifestDirectoryReader(directory).declared());
     }
 
     private Intent intent() throws IOException {
         var reading = reload();
         errors = reading.errors();
-        return ManifestDirectoryTest.loaded(reading);
+        return ManifestDirectoryReaderTest.loaded(reading);
     }
 
     private String podCidrs(String node) throws IOException {

@@ -4,10 +4,10 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentAssembler;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.kubernetes.BulkDeletionLimit;
 import io.selvedge.intent.kubernetes.CachedObject;
 import io.selvedge.intent.kubernetes.IntentCache;
@@ -35,7 +35,7 @@ class IncrementalIntentAssemblyProperties {
     private static final String SOURCE = "kubernetes";
     private static final List<String> NAMES = List.of("a", "b", "c", "d", "kubernetes");
 
-    private final Map<String, DeclaredObjects.Snapshot> server = new TreeMap<>();
+    private final Map<String, IntentSourceReadResult.Snapshot> server = new TreeMap<>();
     private IntentCache cache;
     private long version;
     private Path directory;
@@ -46,7 +46,7 @@ class IncrementalIntentAssemblyProperties {
     void start() throws IOException {
         server.clear();
         version = 1;
-        var kinds = EnumSet.allOf(IntentKind.class);
+        var kinds = EnumSet.allOf(IntentObjectKind.class);
         cache = new IntentCache(kinds, List.of(), 0, BulkDeletionLimit::none);
         kinds.forEach(kind -> apply(kind, new WatchUpdate.FullList(version, List.of())));
         directory = Files.createTempDirectory("incremental");
@@ -75,7 +75,7 @@ class IncrementalIntentAssemblyProperties {
             for (int edits = random.nextInt(3); edits >= 0; edits--) {
                 edit(random);
             }
-            var all = DeclaredObjects.Snapshot.concat(List.copyOf(server.values()));
+            var all = IntentSourceReadResult.Snapshot.concat(List.copyOf(server.values()));
 
             var result = update();
 
@@ -95,25 +95,29 @@ class IncrementalIntentAssemblyProperties {
         Files.delete(file); // The CNI of a stored Fabric cannot change.
         builder = new EffectiveIntentBuilder(file, _ -> List.of());
         putFabric(cni);
-        put(IntentKind.CLUSTER, "suzhou", "", "spec: { cidrs: [10.30.0.0/16] }");
+        put(IntentObjectKind.CLUSTER, "suzhou", "", "spec: { cidrs: [10.30.0.0/16] }");
         putSlice("a", "a", 2, "192.168.1.2", true);
         putSlice("b", "b", 3, "10.244.3.2", true);
         put(
-                IntentKind.SERVICE,
+                IntentObjectKind.SERVICE,
                 "a",
                 "",
                 "spec: { clusterIP: 10.96.0.1, ports: [{ port: 10250 }], externalIPs: [192.168.1.4] }");
         putService("b", "10.96.0.2", 0, ", trafficDistribution: PreferClose");
         var last = update();
         if (!cni.isEmpty() && random.nextBoolean()) {
-            put(IntentKind.BLOCK, "b", "", "spec: { cidr: 10.244.4.0/26, affinity: 'host:node7' }");
+            put(
+                    IntentObjectKind.BLOCK,
+                    "b",
+                    "",
+                    "spec: { cidr: 10.244.4.0/26, affinity: 'host:node7' }");
         }
         int incremental = 0;
         for (int step = 0; step < 150; step++) {
             for (int edits = random.nextInt(4) / 3; edits >= 0; edits--) {
                 editTopology(random);
             }
-            var all = DeclaredObjects.Snapshot.concat(List.copyOf(server.values()));
+            var all = IntentSourceReadResult.Snapshot.concat(List.copyOf(server.values()));
 
             var result = update();
 
@@ -131,8 +135,8 @@ class IncrementalIntentAssemblyProperties {
 
         putNode(1, "edge", 1, 0);
 
-        assertThat(((DeclaredObjects.Snapshot) cache.declared()).declarations())
-                .isSameAs(((DeclaredObjects.Snapshot) before).declarations());
+        assertThat(((IntentSourceReadResult.Snapshot) cache.declared()).declarations())
+                .isSameAs(((IntentSourceReadResult.Snapshot) before).declarations());
     }
 
     /** Half of the change would give two Nodes the same pod CIDR, and one would lose its keys. */
@@ -196,7 +200,7 @@ class IncrementalIntentAssemblyProperties {
 
     private IntentResult.Loaded update() throws IOException {
         return (IntentResult.Loaded)
-                builder.update(SOURCE, (DeclaredObjects.Snapshot) cache.declared());
+                builder.update(SOURCE, (IntentSourceReadResult.Snapshot) cache.declared());
     }
 
     private void edit(Random random) {
@@ -223,19 +227,19 @@ class IncrementalIntentAssemblyProperties {
                         random.nextInt(3) == 0 ? 30_000 + random.nextInt(2) : 0,
                         more);
             }
-            case 5 -> delete(IntentKind.SERVICE, name);
-            case 6, 7 -> put(IntentKind.SERVICE_EXPORT, name, "", "");
-            case 8 -> delete(IntentKind.SERVICE_EXPORT, name);
-            case 9 -> delete(IntentKind.ENDPOINTS, name);
+            case 5 -> delete(IntentObjectKind.SERVICE, name);
+            case 6, 7 -> put(IntentObjectKind.SERVICE_EXPORT, name, "", "");
+            case 8 -> delete(IntentObjectKind.SERVICE_EXPORT, name);
+            case 9 -> delete(IntentObjectKind.ENDPOINTS, name);
             case 10, 11 ->
                     put(
-                            IntentKind.POD,
+                            IntentObjectKind.POD,
                             name,
                             "app: v" + random.nextInt(3),
                             "spec: { nodeName: node1 }");
             case 12 ->
                     put(
-                            IntentKind.POLICY,
+                            IntentObjectKind.POLICY,
                             name,
                             "",
                             "spec: { podSelector: {}, policyTypes: [%s] }"
@@ -258,8 +262,8 @@ class IncrementalIntentAssemblyProperties {
         int number = 1 + random.nextInt(7);
         var name = number == 6 ? "connector" : "node" + number;
         switch (random.nextInt(12)) {
-            case 0, 1 -> delete(IntentKind.NODE, name);
-            case 2 -> delete(IntentKind.COMMUNITY, NAMES.get(random.nextInt(3)));
+            case 0, 1 -> delete(IntentObjectKind.NODE, name);
+            case 2 -> delete(IntentObjectKind.COMMUNITY, NAMES.get(random.nextInt(3)));
             case 3, 4, 5 -> {
                 var members = new TreeSet<String>();
                 random.ints(1 + random.nextInt(3), 0, 8)
@@ -268,7 +272,7 @@ class IncrementalIntentAssemblyProperties {
                         List.of("beijing.connector", "suzhou.edge", "unknown.edge", "beijing.node1")
                                 .get(random.nextInt(4)));
                 put(
-                        IntentKind.COMMUNITY,
+                        IntentObjectKind.COMMUNITY,
                         NAMES.get(random.nextInt(3)),
                         "",
                         "spec: { members: %s }".formatted(members));
@@ -286,7 +290,7 @@ class IncrementalIntentAssemblyProperties {
                             default -> "10.244.%d.0/24".formatted(number);
                         };
                 put(
-                        IntentKind.NODE,
+                        IntentObjectKind.NODE,
                         name,
                         "%s topology.kubernetes.io/zone: z%d }, uid: u%d, annotations: { %s"
                                 .formatted(
@@ -312,7 +316,7 @@ class IncrementalIntentAssemblyProperties {
 
     private void putFabric(String cni) {
         put(
-                IntentKind.FABRIC,
+                IntentObjectKind.FABRIC,
                 "beijing",
                 "",
                 """
@@ -330,7 +334,7 @@ class IncrementalIntentAssemblyProperties {
 
     private void putNode(int number, String role, int subnet, int zone) {
         put(
-                IntentKind.NODE,
+                IntentObjectKind.NODE,
                 "node" + number,
                 "node-role.kubernetes.io/%s: '', topology.kubernetes.io/zone: z%d"
                         .formatted(role, zone),
@@ -339,7 +343,7 @@ class IncrementalIntentAssemblyProperties {
 
     private void putService(String name, String address, int nodePort, String more) {
         put(
-                IntentKind.SERVICE,
+                IntentObjectKind.SERVICE,
                 name,
                 "",
                 "spec: { clusterIP: %s, ports: [{ port: 80%s }]%s%s }"
@@ -352,7 +356,7 @@ class IncrementalIntentAssemblyProperties {
 
     private void putSlice(String name, String service, int node, String address, boolean ready) {
         put(
-                IntentKind.ENDPOINTS,
+                IntentObjectKind.ENDPOINTS,
                 name,
                 "kubernetes.io/service-name: " + service,
                 """
@@ -363,7 +367,7 @@ class IncrementalIntentAssemblyProperties {
                         .formatted(node, address, ready));
     }
 
-    private void put(IntentKind kind, String name, String labels, String body) {
+    private void put(IntentObjectKind kind, String name, String labels, String body) {
         var id = kind.isNamespaced() ? "default/" + name : name;
         var declared =
                 ManifestReader.read(
@@ -374,13 +378,13 @@ class IncrementalIntentAssemblyProperties {
         apply(kind, new WatchUpdate.Changed(new CachedObject(id, ++version, declared, "")));
     }
 
-    private void delete(IntentKind kind, String name) {
+    private void delete(IntentObjectKind kind, String name) {
         var id = kind.isNamespaced() ? "default/" + name : name;
         server.remove(kind.plural() + "/" + id);
         apply(kind, new WatchUpdate.Deleted(id, ++version));
     }
 
-    private void apply(IntentKind kind, WatchUpdate update) {
+    private void apply(IntentObjectKind kind, WatchUpdate update) {
         cache.apply(kind, update, Instant.EPOCH);
     }
 }

@@ -5,9 +5,9 @@ package io.selvedge.intent.manifest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.LastGoodObjects;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -137,7 +137,7 @@ class IntentAssemblyProperties {
                 assertThat(reading.errors()).isNotEmpty();
                 continue;
             }
-            var alone = new DeclaredObjects.Snapshot(declarations(good), List.of());
+            var alone = new IntentSourceReadResult.Snapshot(declarations(good), List.of());
             assertThat(IntentAssembler.assemble("good", alone, LastGoodObjects.EMPTY))
                     .isInstanceOfSatisfying(
                             IntentResult.Loaded.class,

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSource;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.model.ServiceSpec;
 import java.time.Duration;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** The tests that every {@link IntentSource} implementation must pass. */
 public abstract class IntentSourceContract {
-    protected final List<DeclaredObjects> updates = new CopyOnWriteArrayList<>();
+    protected final List<IntentSourceReadResult> updates = new CopyOnWriteArrayList<>();
 
     /** Creates a source with valid manifests that declare {@code edges} edges. */
     protected abstract IntentSource source(int edges) throws Exception;
@@ -91,7 +91,7 @@ public abstract class IntentSourceContract {
      * assembled yet.
      */
     private String pods() {
-        if (last() instanceof DeclaredObjects.Snapshot whole
+        if (last() instanceof IntentSourceReadResult.Snapshot whole
                 && IntentAssembler.assemble("intent", whole, LastGoodObjects.EMPTY)
                         instanceof IntentResult.Loaded(var intent, _, _)) {
             var service = intent.services().get("default/till");
@@ -110,15 +110,15 @@ public abstract class IntentSourceContract {
         return "";
     }
 
-    protected DeclaredObjects last() {
+    protected IntentSourceReadResult last() {
         return updates.isEmpty()
-                ? new DeclaredObjects.Unreadable("no update received yet")
+                ? new IntentSourceReadResult.Unreadable("no update received yet")
                 : updates.getLast();
     }
 
     /** Returns the number of declared edges, or -1 if any manifest is unreadable or rejected. */
-    protected static int edges(DeclaredObjects declared) {
-        return declared instanceof DeclaredObjects.Snapshot(var all, var rejected)
+    protected static int edges(IntentSourceReadResult declared) {
+        return declared instanceof IntentSourceReadResult.Snapshot(var all, var rejected)
                         && rejected.isEmpty()
                 ? (int) all.stream().filter(DeclaredObject.OfNode.class::isInstance).count() - 1
                 : -1;

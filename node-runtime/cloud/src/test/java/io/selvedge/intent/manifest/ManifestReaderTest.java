@@ -5,8 +5,8 @@ package io.selvedge.intent.manifest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.DeclaredObjects.Rejection;
+import io.selvedge.intent.IntentSourceReadResult;
+import io.selvedge.intent.IntentSourceReadResult.Rejection;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
@@ -162,7 +162,7 @@ class ManifestReaderTest {
                     assertThat(rejection.error().field()).isEqualTo("items[1].metadata.name");
                 });
         assertThat(ManifestReader.read("none.yaml", "{apiVersion: v1, kind: List, items: []}"))
-                .isEqualTo(new DeclaredObjects.Snapshot(List.of(), List.of()));
+                .isEqualTo(new IntentSourceReadResult.Snapshot(List.of(), List.of()));
     }
 
     @Test
@@ -412,7 +412,7 @@ class ManifestReaderTest {
         assertThat(parsed.declarations()).extracting(DeclaredObject::title).hasSize(1);
     }
 
-    private static DeclaredObject only(DeclaredObjects.Snapshot parsed) {
+    private static DeclaredObject only(IntentSourceReadResult.Snapshot parsed) {
         assertThat(parsed.rejections()).isEqualTo(List.of());
         assertThat(parsed.declarations()).hasSize(1);
         return parsed.declarations().getFirst();

@@ -5,8 +5,8 @@ package io.selvedge.intent.manifest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.directory.ManifestDirectory;
-import io.selvedge.intent.directory.ManifestDirectoryTest;
+import io.selvedge.intent.directory.ManifestDirectoryReader;
+import io.selvedge.intent.directory.ManifestDirectoryReaderTest;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -35,7 +35,7 @@ class ManifestsPageTest {
                     directory.resolve(i == 0 ? "nodes.yaml" : i + ".yaml"), blocks.get(i));
         }
 
-        var intent = ManifestDirectoryTest.loaded(read());
+        var intent = ManifestDirectoryReaderTest.loaded(read());
         assertThat(intent.nodes().keySet()).containsExactly("cloud1", "edge1");
         assertThat(intent.communities().values())
                 .flatExtracting(community -> community.members())
@@ -48,6 +48,7 @@ class ManifestsPageTest {
     }
 
     private IntentResult read() {
-        return new ManifestDirectory(directory).read(_ -> List.of(IpAddress.parse("203.0.113.9")));
+        return new ManifestDirectoryReader(directory)
+                .read(_ -> List.of(IpAddress.parse("203.0.113.9")));
     }
 }

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentSource;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.MemoryIntentSource;
 
 class MemoryIntentTest extends IntentSourceContract {
@@ -28,6 +28,6 @@ class MemoryIntentTest extends IntentSourceContract {
 
     @Override
     protected void makeUnreadable() {
-        memory.publish(new DeclaredObjects.Unreadable("injected failure"));
+        memory.publish(new IntentSourceReadResult.Unreadable("injected failure"));
     }
 }

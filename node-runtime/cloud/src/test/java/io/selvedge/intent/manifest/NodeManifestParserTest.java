@@ -5,7 +5,7 @@ package io.selvedge.intent.manifest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.model.Cidr;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +36,8 @@ class NodeManifestParserTest {
                 .startsWith("nodes/edge1: spec.podCIDRs[0]: '10.244.1.0/33' has a prefix length");
     }
 
-    private static DeclaredObjects.Snapshot read(String podCidr, Map<String, String> annotations) {
+    private static IntentSourceReadResult.Snapshot read(
+            String podCidr, Map<String, String> annotations) {
         return ManifestReader.read(
                 "nodes/edge1",
                 Map.of(

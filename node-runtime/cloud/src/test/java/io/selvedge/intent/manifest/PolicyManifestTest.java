@@ -5,13 +5,13 @@ package io.selvedge.intent.manifest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.DeclaredObjects.Rejection;
 import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentSourceReadResult;
+import io.selvedge.intent.IntentSourceReadResult.Rejection;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.SourceLocation;
-import io.selvedge.intent.directory.ManifestDirectory;
-import io.selvedge.intent.directory.ManifestDirectoryTest;
+import io.selvedge.intent.directory.ManifestDirectoryReader;
+import io.selvedge.intent.directory.ManifestDirectoryReaderTest;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LabelSelector;
@@ -100,21 +100,21 @@ class PolicyManifestTest {
         var notB = new Requirement("team", Operator.NOT_IN, new TreeSet<>(Set.of("b")));
         assertThat(rule.peers())
                 .containsExactly(
-                        new Peer.Pods(
+                        new Peer.PodSelectorPeer(
                                 PodSelector.inNamespace(
                                         "shop", LabelSelector.of(Map.of("app", "a")))),
-                        new Peer.Pods(
+                        new Peer.PodSelectorPeer(
                                 new PodSelector(
                                         new LabelSelector(List.of(notB)), LabelSelector.ALL)),
-                        new Peer.Network(
+                        new Peer.CidrPeer(
                                 Cidr.parse("10.0.0.0/8"),
                                 new TreeSet<>(Set.of(Cidr.parse("10.1.0.0/16")))));
         assertThat(rule.ports())
                 .containsExactly(
-                        new Port.Range(TransportProtocol.TCP, 80, 80),
-                        new Port.Range(TransportProtocol.UDP, 0, 65_535),
-                        new Port.Range(TransportProtocol.SCTP, 5, 9),
-                        new Port.Named(TransportProtocol.TCP, "http"));
+                        new Port.NumericPortRange(TransportProtocol.TCP, 80, 80),
+                        new Port.NumericPortRange(TransportProtocol.UDP, 0, 65_535),
+                        new Port.NumericPortRange(TransportProtocol.SCTP, 5, 9),
+                        new Port.NamedContainerPort(TransportProtocol.TCP, "http"));
     }
 
     @ParameterizedTest
@@ -135,7 +135,7 @@ class PolicyManifestTest {
                                         .formatted(written)));
 
         assertThat(rule.peers())
-                .containsExactly(new Peer.Network(Cidr.parse(read), new TreeSet<>()));
+                .containsExactly(new Peer.CidrPeer(Cidr.parse(read), new TreeSet<>()));
     }
 
     @ParameterizedTest
@@ -158,12 +158,13 @@ class PolicyManifestTest {
         assertThat(rules).extracting(Rule::action).containsExactly(Action.PASS, Action.DENY);
         assertThat(rules.getFirst().ports())
                 .containsExactly(
-                        new Port.Range(TransportProtocol.TCP, 80, 80),
-                        new Port.Range(TransportProtocol.UDP, 5, 9),
-                        new Port.Named(null, "dns"));
+                        new Port.NumericPortRange(TransportProtocol.TCP, 80, 80),
+                        new Port.NumericPortRange(TransportProtocol.UDP, 5, 9),
+                        new Port.NamedContainerPort(null, "dns"));
         assertThat(rules.getLast().peers())
                 .containsExactly(
-                        new Peer.Unsupported("domainNames"), new Peer.Unsupported("unknown"));
+                        new Peer.UnsupportedPeer("domainNames"),
+                        new Peer.UnsupportedPeer("unknown"));
         assertThat(errors)
                 .hasSize(2)
                 .allMatch(error -> error.isWarning() && error.problem().contains("denies all"));
@@ -322,7 +323,7 @@ class PolicyManifestTest {
         var nodes = ManifestReader.read("nodes", SampleManifests.node(0), fromKubernetes);
         effective.update(
                 "intent",
-                DeclaredObjects.Snapshot.concat(
+                IntentSourceReadResult.Snapshot.concat(
                         List.of(
                                 nodes,
                                 ManifestReader.read(file, SampleManifests.fabric(), fromKubernetes),
@@ -334,7 +335,8 @@ class PolicyManifestTest {
 
         var result = effective.update("intent", nodes);
 
-        assertThat(ManifestDirectoryTest.loaded(result).policies().policies()).hasSize(retained);
+        assertThat(ManifestDirectoryReaderTest.loaded(result).policies().policies())
+                .hasSize(retained);
     }
 
     @Test
@@ -363,9 +365,9 @@ class PolicyManifestTest {
                         Map.of("name", "huge", "labels", labels),
                         "spec",
                         Map.of("nodeName", "node1"));
-        var others = new DeclaredObjects.Snapshot(effective.accepted(), List.of());
+        var others = new IntentSourceReadResult.Snapshot(effective.accepted(), List.of());
         var all =
-                DeclaredObjects.Snapshot.concat(
+                IntentSourceReadResult.Snapshot.concat(
                         List.of(others, ManifestReader.read("huge", object)));
 
         assertThat(effective.update("kubernetes", all).errors())
@@ -447,7 +449,7 @@ class PolicyManifestTest {
     @Test
     void incrementalUpdatesMatchAFreshStart() throws IOException {
         var fixed = declared();
-        var objects = new TreeMap<Integer, DeclaredObjects.Snapshot>(Map.of(-1, fixed));
+        var objects = new TreeMap<Integer, IntentSourceReadResult.Snapshot>(Map.of(-1, fixed));
         var random = new Random(1);
         for (int step = 0; step < 60; step++) {
             int slot = random.nextInt(6);
@@ -458,14 +460,14 @@ class PolicyManifestTest {
                             : pod("p" + slot, label).replace("node1", "node" + random.nextInt(2));
             objects.put(slot, ManifestReader.read(slot + ".yaml", text));
             objects.remove(random.nextInt(12));
-            var all = DeclaredObjects.Snapshot.concat(List.copyOf(objects.values()));
+            var all = IntentSourceReadResult.Snapshot.concat(List.copyOf(objects.values()));
 
             var result = (IntentResult.Loaded) effective.update("intent", all);
 
             var restarted = new EffectiveIntentBuilder(state.resolve("good"), _ -> List.of());
             var stored = (IntentResult.Loaded) restarted.stored("intent");
             assertThat(result.intent())
-                    .isEqualTo(ManifestDirectoryTest.loaded(restarted.preview("intent", all)))
+                    .isEqualTo(ManifestDirectoryReaderTest.loaded(restarted.preview("intent", all)))
                     .isEqualTo(stored.intent());
             assertThat(effective.id(result.good())).isEqualTo(IntentHash.of(stored.good()));
         }
@@ -478,7 +480,7 @@ class PolicyManifestTest {
         var results = new ArrayList<IntentResult.Loaded>();
         for (var labels : List.of("app: b", "app: c")) {
             var pod = ManifestReader.read("b.yaml", pod("b", labels));
-            var all = DeclaredObjects.Snapshot.concat(List.of(fixed, pod));
+            var all = IntentSourceReadResult.Snapshot.concat(List.of(fixed, pod));
             results.add((IntentResult.Loaded) effective.update("intent", all));
         }
         var before = results.getFirst();
@@ -567,8 +569,8 @@ class PolicyManifestTest {
         var result =
                 effective.update(
                         "kubernetes",
-                        new DeclaredObjects.Snapshot(effective.accepted(), List.of(denied)));
-        assertThat(ManifestDirectoryTest.loaded(result).policies().unknown()).isTrue();
+                        new IntentSourceReadResult.Snapshot(effective.accepted(), List.of(denied)));
+        assertThat(ManifestDirectoryReaderTest.loaded(result).policies().unknown()).isTrue();
     }
 
     /** Applies a policy, and checks that the version in effect is stored without a change. */
@@ -588,19 +590,19 @@ class PolicyManifestTest {
         return intent.podsByNode().values().stream().flatMap(own -> own.values().stream()).toList();
     }
 
-    private DeclaredObjects.Snapshot declared() {
-        return (DeclaredObjects.Snapshot) new ManifestDirectory(directory).declared();
+    private IntentSourceReadResult.Snapshot declared() {
+        return (IntentSourceReadResult.Snapshot) new ManifestDirectoryReader(directory).declared();
     }
 
     private PolicyIntent load() throws IOException {
         var result = effective.update("intent", declared());
         errors = result.errors();
-        return ManifestDirectoryTest.loaded(result).policies();
+        return ManifestDirectoryReaderTest.loaded(result).policies();
     }
 
     private PolicyIntent storedAfterRestart() {
         restart();
-        return ManifestDirectoryTest.loaded(effective.stored("intent")).policies();
+        return ManifestDirectoryReaderTest.loaded(effective.stored("intent")).policies();
     }
 
     private void restart() {

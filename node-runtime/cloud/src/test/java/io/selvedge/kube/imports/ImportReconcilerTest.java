@@ -15,11 +15,11 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.imports.DerivedService;
 import io.selvedge.imports.ImportFixture;
-import io.selvedge.intent.IntentKind;
-import io.selvedge.model.ClusterSetExport;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.testing.TestCluster;
 import java.time.Instant;
@@ -129,7 +129,7 @@ class ImportReconcilerTest {
         var none = new TreeMap<String, String>();
         return service.withPods(List.of(service.pods().getFirst().withAttributes(attributes)))
                 .withExport(
-                        new ClusterSetExport(
+                        new ServiceExportSettings(
                                 1, none, none, none, List.of(IpFamily.IPV4), false, distribution));
     }
 
@@ -183,7 +183,7 @@ class ImportReconcilerTest {
         stored.remove(IMPORT.path());
         reconcile();
         assertThat(importedSlice("-beijing-v4-0").toString())
-                .contains(IntentKind.MCS_SERVICE_LABEL, IntentKind.MCS_CLUSTER_LABEL);
+                .contains(IntentObjectKind.MCS_SERVICE_LABEL, IntentObjectKind.MCS_CLUSTER_LABEL);
     }
 
     @Test
@@ -403,7 +403,7 @@ class ImportReconcilerTest {
         edited.withObject("/metadata").put("resourceVersion", Long.toString(++version));
         reconciler.observe(ImportObjectKind.SERVICE, edited, false);
         requests.clear();
-        ImportReconciler.Api rejecting =
+        ImportReconciler.KubeApiWriter rejecting =
                 (method, _, _) -> {
                     requests.add(method);
                     throw new KubernetesClientException("denied by a webhook", 403, null);
@@ -420,7 +420,7 @@ class ImportReconcilerTest {
     void reportsForbiddenWritesOnlyWhileGlobalServiceExists() {
         reconciler.desire("", GlobalServiceObjects.of(dnsService()));
         reconciler.observeNamespace("selvedge", true);
-        ImportReconciler.Api forbidding =
+        ImportReconciler.KubeApiWriter forbidding =
                 (_, _, _) -> {
                     throw new KubernetesClientException("forbidden", 403, null);
                 };

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.kube.model.AgentPod.Phase;
 import io.selvedge.kube.model.AgentRollingUpdate.NodeHealth;
-import io.selvedge.kube.model.AgentRollingUpdate.Replacement;
+import io.selvedge.kube.model.AgentRollingUpdate.PodReplacement;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import java.util.HashMap;
 import java.util.List;
@@ -24,34 +24,34 @@ class AgentRollingUpdateTest {
     void settlesWhenOnlyOfflineNodesAndTheirPeersRemain() {
         online("cloud1", "new", NodeHealth.HEALTHY);
         online("edge2", "old", NodeHealth.PEERS_OFFLINE);
-        assertThat(next(Replacement.NONE).phase())
+        assertThat(next(PodReplacement.NONE).phase())
                 .isEqualTo(AgentRollingUpdate.RolloutPhase.UPDATING);
         offline("edge1", "old", Phase.RUNNING);
-        var step = next(Replacement.NONE);
+        var step = next(PodReplacement.NONE);
         assertThat(step.message()).endsWith("updated then: edge1, edge2");
         assertThat(step.phase()).isEqualTo(AgentRollingUpdate.RolloutPhase.DEFERRED);
         assertThat(step.deletions()).isEmpty();
 
         online("edge3", "old", NodeHealth.DEGRADED);
-        assertThat(next(Replacement.NONE).message()).contains("(first: edge3)");
-        assertThat(next(Replacement.NONE).phase())
+        assertThat(next(PodReplacement.NONE).message()).contains("(first: edge3)");
+        assertThat(next(PodReplacement.NONE).phase())
                 .isEqualTo(AgentRollingUpdate.RolloutPhase.UPDATING);
 
         online("edge1", "old", NodeHealth.HEALTHY);
-        assertThat(next(Replacement.NONE).replacement().node()).isEqualTo("edge1");
+        assertThat(next(PodReplacement.NONE).replacement().node()).isEqualTo("edge1");
     }
 
     @Test
     void connectorWaitsUntilAnEdgeCanTestTheImage() {
         online("cloud1", "old", NodeHealth.HEALTHY);
         offline("edge1", "old", Phase.RUNNING);
-        assertThat(next(Replacement.NONE).message()).endsWith("updated then: cloud1, edge1");
+        assertThat(next(PodReplacement.NONE).message()).endsWith("updated then: cloud1, edge1");
     }
 
     @Test
     void skipsANodeThatWentOfflineOnlyIfItHasNoNewPod() {
         online("edge2", "old", NodeHealth.HEALTHY);
-        var replacement = new Replacement("edge1", "edge1-old");
+        var replacement = new PodReplacement("edge1", "edge1-old");
         offline("edge1", "old", Phase.DELETED);
         assertThat(next(replacement).replacement().node()).isEqualTo("edge2");
         offline("edge1", "new", Phase.WAITING);
@@ -81,7 +81,7 @@ class AgentRollingUpdateTest {
                 new AgentPod(uid, uid, node, component, hash, List.of(), false, phase, "", 0));
     }
 
-    private AgentRollingUpdate.Step next(Replacement replacement) {
+    private AgentRollingUpdate.Step next(PodReplacement replacement) {
         return new AgentRollingUpdate(
                         nodes,
                         List.copyOf(pods.values()),

@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObjects;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.manifest.ManifestReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -127,7 +127,7 @@ class CrdFieldsTest {
     }
 
     private static List<Object> effect(ObjectNode manifest) {
-        var workloads = new OperatorInputs.Workloads(manifest.at("/spec/workloads"), 0);
+        var workloads = new OperatorInputs.AgentPodSettings(manifest.at("/spec/workloads"), 0);
         return List.of(
                 read(manifest).declarations().stream().map(DeclaredObject::content).toList(),
                 PodTemplates.agent(PodTemplates.EDGE, workloads),
@@ -136,7 +136,7 @@ class CrdFieldsTest {
                 workloads.usesBarePods());
     }
 
-    private static DeclaredObjects.Snapshot read(ObjectNode manifest) {
+    private static IntentSourceReadResult.Snapshot read(ObjectNode manifest) {
         return ManifestReader.read("objects/beijing", manifest.toString());
     }
 

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
@@ -57,10 +57,10 @@ class OperatorObjectCacheTest {
         assertThat(problems()).hasSize(4);
 
         setNode("labeled", EDGE, "v1.34.3");
-        objects.onDelete(IntentKind.NODE, "deleted");
+        objects.onDelete(IntentObjectKind.NODE, "deleted");
         assertThat(problems()).containsOnlyKeys("unlisted", "unchanged");
 
-        objects.onList(IntentKind.NODE, Set.of("labeled", "unchanged"));
+        objects.onList(IntentObjectKind.NODE, Set.of("labeled", "unchanged"));
         assertThat(problems()).containsOnlyKeys("unchanged");
     }
 
@@ -110,12 +110,12 @@ class OperatorObjectCacheTest {
 
     private void setEdgeWorkloads(String edges) {
         var spec = Map.of("workloads", Map.of("image", "selvedge", "edges", edges));
-        update(IntentKind.FABRIC, "beijing", Map.of(), Map.of("spec", spec));
+        update(IntentObjectKind.FABRIC, "beijing", Map.of(), Map.of("spec", spec));
     }
 
     private void setNode(String name, Map<String, String> labels, String kubeletVersion) {
         var status = Map.of("nodeInfo", Map.of("kubeletVersion", kubeletVersion));
-        update(IntentKind.NODE, name, labels, Map.of("status", status));
+        update(IntentObjectKind.NODE, name, labels, Map.of("status", status));
         var roles = new TreeSet<>(Set.of(Role.EDGE));
         nodes.put(
                 name,
@@ -129,16 +129,19 @@ class OperatorObjectCacheTest {
                         new TreeSet<>(),
                         List.of(),
                         new TreeSet<>(),
-                        CloudToEdgePolicy.PODS_ONLY,
+                        CloudToEdgeAccess.PODS_ONLY,
                         0));
     }
 
     private void update(
-            IntentKind kind, String name, Map<String, String> labels, Map<String, Object> fields) {
+            IntentObjectKind kind,
+            String name,
+            Map<String, String> labels,
+            Map<String, Object> fields) {
         var object = new GenericKubernetesResource();
         object.setMetadata(
                 new ObjectMetaBuilder().withName(name).withUid(name).withLabels(labels).build());
         object.setAdditionalProperties(fields);
-        objects.onUpdate(kind, object, new DeclaredObjects.Snapshot(List.of(), List.of()));
+        objects.onUpdate(kind, object, new IntentSourceReadResult.Snapshot(List.of(), List.of()));
     }
 }

@@ -82,7 +82,7 @@ class FabEdgeMigrationTest {
                         + " --connector-subnets=10.96.0.0/16, --connector-public-addresses=203.0.113.9,"
                         + " --cluster-role=";
         return FabEdgeMigration.report(
-                new FabEdgeOperator(deployment(flags + role)), tunnels, topology, others);
+                new FabEdgeOperatorDeployment(deployment(flags + role)), tunnels, topology, others);
     }
 
     @Test

@@ -4,9 +4,9 @@ package io.selvedge.kube.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.intent.manifest.SampleManifests;
@@ -53,7 +53,7 @@ class AcceptedConditionsTest {
         var result = IntentAssembler.assemble("kubernetes", fabric.declared(), good);
 
         var condition =
-                new AcceptedConditions(KubernetesIntent.of(fabric.declared(), result))
+                new AcceptedConditions(IntentWithErrors.of(fabric.declared(), result))
                         .of(fabric.object("nodes/node2", null), Set.of());
         assertThat(condition.reason()).isEqualTo("Rejected");
         assertThat(condition.message()).endsWith("The last valid version remains in effect.");
@@ -159,18 +159,19 @@ class AcceptedConditionsTest {
         assertThat(ignoredArguments(Set.of(NodeManifestParser.MIGRATION), annotations)).isEmpty();
     }
 
-    private static List<DeclaredObjects.Rejection> ignoredArguments(
+    private static List<IntentSourceReadResult.Rejection> ignoredArguments(
             Set<String> labels, Map<String, String> annotations) {
         return AgentAnnotationTranslator.checkNode("nodes/node1", "node1", labels, annotations)
                 .rejections();
     }
 
-    private KubernetesIntent withRejection(String key, ManifestError error) {
-        var rejection = new DeclaredObjects.Rejection(key, error);
+    private IntentWithErrors withRejection(String key, ManifestError error) {
+        var rejection = new IntentSourceReadResult.Rejection(key, error);
         var declared =
-                new DeclaredObjects.Snapshot(fabric.declared().declarations(), List.of(rejection));
+                new IntentSourceReadResult.Snapshot(
+                        fabric.declared().declarations(), List.of(rejection));
         var good = ((IntentResult.Loaded) fabric.assemble()).good();
-        return KubernetesIntent.of(
+        return IntentWithErrors.of(
                 declared, IntentAssembler.assemble("kubernetes", declared, good));
     }
 

@@ -4,10 +4,10 @@ package io.selvedge.kube.status;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
-import io.selvedge.intent.DeclaredObjects;
 import io.selvedge.intent.IntentAssembler;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.LastGoodObjects;
 import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.intent.manifest.SampleManifests;
@@ -35,7 +35,7 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
  */
 final class FakeReportingFabric {
     private final SortedMap<String, NodeCheckResult> nodes = new TreeMap<>();
-    private final Map<String, DeclaredObjects.Snapshot> objects = new TreeMap<>();
+    private final Map<String, IntentSourceReadResult.Snapshot> objects = new TreeMap<>();
     private Set<String> propagatedMembers = Set.of("node0", "node1", "node2", "node3");
 
     FakeReportingFabric() {
@@ -102,12 +102,13 @@ final class FakeReportingFabric {
      * Returns the declarations of the object at the path, or an empty result if the object does not
      * exist.
      */
-    DeclaredObjects.Snapshot declaredBy(String path) {
-        return objects.getOrDefault(path, new DeclaredObjects.Snapshot(List.of(), List.of()));
+    IntentSourceReadResult.Snapshot declaredBy(String path) {
+        return objects.getOrDefault(
+                path, new IntentSourceReadResult.Snapshot(List.of(), List.of()));
     }
 
-    DeclaredObjects.Snapshot declared() {
-        return new DeclaredObjects.Snapshot(
+    IntentSourceReadResult.Snapshot declared() {
+        return new IntentSourceReadResult.Snapshot(
                 objects.values().stream().flatMap(each -> each.declarations().stream()).toList(),
                 objects.values().stream().flatMap(each -> each.rejections().stream()).toList());
     }
@@ -116,8 +117,8 @@ final class FakeReportingFabric {
         return IntentAssembler.assemble("kubernetes", declared(), LastGoodObjects.EMPTY);
     }
 
-    KubernetesIntent desired() {
-        return KubernetesIntent.of(declared(), assemble());
+    IntentWithErrors desired() {
+        return IntentWithErrors.of(declared(), assemble());
     }
 
     StatusCalculator calculator() {
@@ -156,7 +157,7 @@ final class FakeReportingFabric {
     ObservedKubeObject object(String path, @Nullable Map<String, Object> status) {
         var plural = path.substring(0, path.indexOf('/'));
         var kind =
-                Stream.of(IntentKind.values())
+                Stream.of(IntentObjectKind.values())
                         .filter(each -> each.plural().equals(plural))
                         .findFirst()
                         .orElseThrow();

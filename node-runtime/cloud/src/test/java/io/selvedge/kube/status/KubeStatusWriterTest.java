@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpServer;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.control.LoopClock;
 import io.selvedge.node.diagnostics.ApiResponse;
@@ -109,7 +109,9 @@ class KubeStatusWriterTest {
         var fabric = new FakeReportingFabric();
         for (var name : names) {
             status.onUpdate(
-                    IntentKind.COMMUNITY, named(name), fabric.declaredBy("communities/line-1"));
+                    IntentObjectKind.COMMUNITY,
+                    named(name),
+                    fabric.declaredBy("communities/line-1"));
         }
         status.leader(true);
         status.updateIntent(fabric.declared(), fabric.assemble());

@@ -4,8 +4,8 @@ package io.selvedge.kube.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.DeclaredObjects;
-import io.selvedge.intent.IntentKind;
+import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.intent.IntentSourceReadResult;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -23,7 +23,7 @@ class WarningEventScheduleTest {
 
     @Test
     void repeatsWarningBeforeItExpiresAndReportsTheFixOnce() {
-        add(IntentKind.SERVICE, "till", "uid");
+        add(IntentObjectKind.SERVICE, "till", "uid");
         assertThat(recordAfter(Duration.ZERO)).containsExactly("till Rejected");
         assertThat(recordAfter(Duration.ofMinutes(40))).isEmpty();
         assertThat(recordAfter(Duration.ofMinutes(10))).containsExactly("till Rejected");
@@ -35,18 +35,18 @@ class WarningEventScheduleTest {
 
     @Test
     void warnsAgainAboutRecreatedObject() {
-        add(IntentKind.SERVICE, "till", "first");
+        add(IntentObjectKind.SERVICE, "till", "first");
         assertThat(recordAfter(Duration.ZERO)).hasSize(1);
-        add(IntentKind.SERVICE, "till", "second");
+        add(IntentObjectKind.SERVICE, "till", "second");
         assertThat(recordAfter(Duration.ZERO)).containsExactly("till Rejected");
     }
 
     @Test
     void limitsBatchesAndRecordsServicesBeforePolicies() {
         for (int i = 0; i < 300; i++) {
-            add(IntentKind.POLICY, "policy" + i, "uid");
+            add(IntentObjectKind.POLICY, "policy" + i, "uid");
         }
-        add(IntentKind.SERVICE, "till", "uid");
+        add(IntentObjectKind.SERVICE, "till", "uid");
 
         var batch = schedule.nextBatch(objects, conditions, now);
         assertThat(batch).hasSize(WarningEventSchedule.BATCH_SIZE);
@@ -56,8 +56,8 @@ class WarningEventScheduleTest {
         assertThat(recordAfter(Duration.ZERO)).isNotEmpty().doesNotContain("till Rejected");
     }
 
-    private void add(IntentKind kind, String name, String uid) {
-        var nothing = new DeclaredObjects.Snapshot(List.of(), List.of());
+    private void add(IntentObjectKind kind, String name, String uid) {
+        var nothing = new IntentSourceReadResult.Snapshot(List.of(), List.of());
         var object = new ObservedKubeObject(kind, "shop/" + name, uid, 0, nothing, new TreeMap<>());
         objects.put(object.location(), object);
         conditions.put(

@@ -60,7 +60,7 @@ public final class CniDriver implements Driver<Conflist> {
 
     private final Path directory;
     private final Path file;
-    private final CniScripts scripts;
+    private final CniPluginInstaller scripts;
     private final Precondition beforeFirstPod;
 
     /** A check that must pass before the container runtime can start pods. */
@@ -84,7 +84,7 @@ public final class CniDriver implements Driver<Conflist> {
         this.beforeFirstPod = beforeFirstPod;
         this.directory = confDir;
         this.file = confDir.resolve(FILE);
-        this.scripts = new CniScripts(binDir, ipamDir, pluginSource);
+        this.scripts = new CniPluginInstaller(binDir, ipamDir, pluginSource);
     }
 
     @Override

@@ -23,7 +23,7 @@ final class ConflistJson {
     private ConflistJson() {}
 
     /** Renders the list, followed by the plugins that other programs have chained to it. */
-    static String render(Conflist conflist, CniScripts scripts, List<Object> chained)
+    static String render(Conflist conflist, CniPluginInstaller scripts, List<Object> chained)
             throws IOException {
         // A pod gets one address from each range set, taken from the first range with a free
         // address.
@@ -40,7 +40,9 @@ final class ConflistJson {
         // addresses in any case.
         boolean gateway = families.size() == conflist.podCidrs().size();
         var ipam = new LinkedHashMap<String, Object>();
-        ipam.put("type", scripts.areUsed() ? CniScripts.IPAM : CniScripts.HOST_LOCAL);
+        ipam.put(
+                "type",
+                scripts.areUsed() ? CniPluginInstaller.IPAM : CniPluginInstaller.HOST_LOCAL);
         ipam.put("dataDir", scripts.ipamDir().toString());
         ipam.put("ranges", List.copyOf(families.values()));
         if (!gateway) {
@@ -72,7 +74,7 @@ final class ConflistJson {
         plugins.add(pluginWithCapability("portmap", "portMappings"));
         plugins.add(pluginWithCapability("bandwidth", "bandwidth"));
         if (scripts.areUsed()) {
-            plugins.add(Map.of("type", CniScripts.POLICY));
+            plugins.add(Map.of("type", CniPluginInstaller.POLICY));
         }
         plugins.addAll(chained);
         list.put("plugins", plugins);
@@ -94,7 +96,8 @@ final class ConflistJson {
         return read(text).get("plugins") instanceof List<?> plugins
                 ? plugins.stream()
                         .dropWhile(each -> !type(each).equals("bridge"))
-                        .filter(each -> !type(each).isEmpty() && !CniScripts.isOwn(type(each)))
+                        .filter(each ->
+                                !type(each).isEmpty() && !CniPluginInstaller.isOwn(type(each)))
                         .map(Object.class::cast)
                         .toList()
                 : List.of();
@@ -112,7 +115,7 @@ final class ConflistJson {
     /**
      * Parses a conflist. Returns empty unless {@link #render} would produce the same JSON value.
      */
-    static Optional<Conflist> parse(String text, CniScripts scripts) {
+    static Optional<Conflist> parse(String text, CniPluginInstaller scripts) {
         try {
             var list = JSON.std.mapFrom(text);
             if (list != null
@@ -153,7 +156,7 @@ final class ConflistJson {
         return range;
     }
 
-    private static boolean rendersAs(Conflist conflist, CniScripts scripts, String text) {
+    private static boolean rendersAs(Conflist conflist, CniPluginInstaller scripts, String text) {
         try {
             return read(render(conflist, scripts, chainedPlugins(text))).equals(read(text));
         } catch (IOException unprintable) {

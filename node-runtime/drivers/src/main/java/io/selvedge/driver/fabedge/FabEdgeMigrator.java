@@ -185,8 +185,9 @@ public record FabEdgeMigrator(CommandRunner host, Path confDir, Path ipamDir, Pa
         host.attempt(Map.of(), batch, List.of("ip", family, "-force", "-batch", "-"));
     }
 
-    private FabEdgeChainScripts chains(IptablesVariant variant) throws IOException {
-        return FabEdgeChainScripts.parse(stdoutOf(variant.program(), variant.family() + "-save"));
+    private FabEdgeIptablesScripts chains(IptablesVariant variant) throws IOException {
+        return FabEdgeIptablesScripts.parse(
+                stdoutOf(variant.program(), variant.family() + "-save"));
     }
 
     private void load(IptablesVariant variant, String script) throws IOException {

@@ -7,7 +7,7 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.netlink.NetlinkMessage;
 import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.driver.nft.NftCommand;
-import io.selvedge.driver.pods.CniResultCache;
+import io.selvedge.driver.pods.CniCachePodLister;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.service.RunningPod;
@@ -77,7 +77,7 @@ public final class HostPortRestorer {
     private static final Duration SETTLE_TIME = Duration.ofSeconds(1);
 
     private final CommandRunner commands;
-    private final CniResultCache cache;
+    private final CniCachePodLister cache;
     private final List<Path> pluginDirs;
     private final Path linkDir;
     private final Path hostRoot;
@@ -125,7 +125,7 @@ public final class HostPortRestorer {
             Path linkDir,
             Path hostRoot) {
         this.commands = commands;
-        this.cache = new CniResultCache(results);
+        this.cache = new CniCachePodLister(results);
         this.pluginDirs = List.copyOf(pluginDirs);
         this.linkDir = linkDir;
         this.hostRoot = hostRoot;

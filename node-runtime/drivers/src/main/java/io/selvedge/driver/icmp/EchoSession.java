@@ -10,7 +10,7 @@ import io.selvedge.driver.icmp.IcmpPinger.EchoListener;
 import io.selvedge.driver.icmp.IcmpPinger.EchoResult;
 import io.selvedge.driver.icmp.IcmpPinger.PingSeries;
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.PathEstimator;
+import io.selvedge.paths.PathRttLossEstimator;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -33,7 +33,8 @@ final class EchoSession {
     /** The number of unexpected packets after which other sessions get their turn. */
     private static final int MAX_UNEXPECTED = 16;
 
-    private static final long MAX_WAIT_NANOS = MILLISECONDS.toNanos(PathEstimator.MAX_MILLIS);
+    private static final long MAX_WAIT_NANOS =
+            MILLISECONDS.toNanos(PathRttLossEstimator.MAX_MILLIS);
 
     private final CommandRunner namespace;
     private final PingSeries series;

@@ -3,7 +3,7 @@
 package io.selvedge.driver.icmp;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.PathEstimator;
+import io.selvedge.paths.PathRttLossEstimator;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
@@ -78,14 +78,14 @@ public interface IcmpPinger extends Executor {
      */
     interface AdaptiveTimeoutListener extends EchoListener {
         /**
-         * Returns the current timeout for a target, of at most {@link PathEstimator#MAX_MILLIS}.
-         * The timeout of the series is the minimum.
+         * Returns the current timeout for a target, of at most {@link
+         * PathRttLossEstimator#MAX_MILLIS}. The timeout of the series is the minimum.
          */
         int timeoutMillis(IpAddress target);
 
         /**
          * Receives the reply to a request that was reported as lost, if it arrives within {@link
-         * PathEstimator#MAX_MILLIS} of that report. This may happen after {@link #onEnd}.
+         * PathRttLossEstimator#MAX_MILLIS} of that report. This may happen after {@link #onEnd}.
          */
         void onLateReply(EchoResult echo);
     }

@@ -35,10 +35,11 @@ record ForeignRuleBypassPlanner(List<Map<String, Object>> rules, boolean v6) {
     }
 
     /**
-     * Returns one {@link IpResource.BypassRule} for each fabric prefix that has exactly the {@code
-     * goto} routing rules that it needs to bypass other programs' rules. A prefix with a missing or
-     * outdated goto rule is omitted, so that reconciliation repairs it. A prefix that is no longer
-     * planned but still has a goto rule is included, so that reconciliation deletes the rule.
+     * Returns one {@link IpResource.ForeignRuleBypass} for each fabric prefix that has exactly the
+     * {@code goto} routing rules that it needs to bypass other programs' rules. A prefix with a
+     * missing or outdated goto rule is omitted, so that reconciliation repairs it. A prefix that is
+     * no longer planned but still has a goto rule is included, so that reconciliation deletes the
+     * rule.
      */
     Stream<IpResource> precedences() {
         var protectedPrefixes = protectedPrefixes();
@@ -48,7 +49,7 @@ record ForeignRuleBypassPlanner(List<Map<String, Object>> rules, boolean v6) {
                 Stream.concat(missing(), obsolete()).map(Jump::to).collect(Collectors.toSet());
         return prefixes.stream()
                 .filter(to -> !protectedPrefixes.contains(to) || !incorrect.contains(to))
-                .map(IpResource.BypassRule::new);
+                .map(IpResource.ForeignRuleBypass::new);
     }
 
     /**

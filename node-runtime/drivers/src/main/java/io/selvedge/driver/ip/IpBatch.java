@@ -94,10 +94,10 @@ record IpBatch(
     private static int creationOrder(IpResource resource) {
         return switch (resource) {
             case Route route -> route.failsClosed() ? 0 : 3;
-            case IpResource.Device _, IpResource.OverlayDevice _ -> 1;
-            case IpResource.Address _, IpResource.PodBridge _, IpResource.ProbePod _ -> 2;
+            case IpResource.FabricDevice _, IpResource.OverlayDevice _ -> 1;
+            case IpResource.Address _, IpResource.PodBridge _, IpResource.ProbeNetns _ -> 2;
             case Rule _,
-                    IpResource.BypassRule _,
+                    IpResource.ForeignRuleBypass _,
                     IpResource.DeviceForwarding _,
                     IpResource.Sysctl _ ->
                     4;
@@ -106,7 +106,7 @@ record IpBatch(
 
     private void add(IpResource resource, Map<String, List<String>> bridges) {
         switch (resource) {
-            case IpResource.Device(var name) -> {
+            case IpResource.FabricDevice(var name) -> {
                 if (!bridges.containsKey(name)) {
                     devices.add("link add dev " + name + " type bridge");
                 }
@@ -142,7 +142,7 @@ record IpBatch(
             }
             // These need more than one batch line; see ProbePodNamespace and
             // ForeignRuleBypassPlanner.
-            case IpResource.ProbePod _, IpResource.BypassRule _ -> {}
+            case IpResource.ProbeNetns _, IpResource.ForeignRuleBypass _ -> {}
             case Rule rule -> changeRule("add", rule);
             case Route route -> addRoute(route);
             // IpDriver creates the device separately, to explain a failure.
@@ -156,14 +156,14 @@ record IpBatch(
 
     private void remove(IpResource resource) {
         switch (resource) {
-            case IpResource.Device(var name) -> last.add("link del dev " + name);
+            case IpResource.FabricDevice(var name) -> last.add("link del dev " + name);
             case IpResource.Address(var address, var device) ->
                     last.add("address del " + address.asCidr() + " dev " + device);
             // When a node loses its pod CIDR, its pods still exist, so flush the addresses but do
             // not delete the bridge.
             case IpResource.PodBridge(var name, _) ->
                     last.add("address flush dev " + name + " scope global");
-            case IpResource.ProbePod _, IpResource.BypassRule _ -> {}
+            case IpResource.ProbeNetns _, IpResource.ForeignRuleBypass _ -> {}
             case Rule rule -> changeRule("del", rule);
             case Route route -> last.add("route del " + route.selector() + OWNER);
             case IpResource.OverlayDevice _ ->

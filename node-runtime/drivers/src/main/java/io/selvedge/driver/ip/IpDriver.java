@@ -120,7 +120,7 @@ public final class IpDriver implements Driver<IpResource> {
     public static List<String> settingsOf(String device) {
         return Stream.concat(
                         ForwardingSysctls.settings(device).keySet().stream(),
-                        DeviceFaultDetector.settings(device).stream())
+                        LinkMisconfigDetector.settings(device).stream())
                 .toList();
     }
 
@@ -212,7 +212,7 @@ public final class IpDriver implements Driver<IpResource> {
                     String.join("\n", earlyFixes) + "\n",
                     List.of("ip", "-force", "-batch", "-"));
         }
-        writeSysctls(DeviceFaultDetector.ipv6Sysctls(diff));
+        writeSysctls(LinkMisconfigDetector.ipv6Sysctls(diff));
         batch(batch.first());
         probe(diff, links);
         for (var pods : podBridges) {
@@ -302,13 +302,13 @@ public final class IpDriver implements Driver<IpResource> {
 
     private List<String> linkFixes(List<Map<String, Object>> links) {
         return forwarders.stream()
-                .flatMap(each -> DeviceFaultDetector.linkFixes(links, each).stream())
+                .flatMap(each -> LinkMisconfigDetector.linkFixes(links, each).stream())
                 .toList();
     }
 
-    private DeviceFaultDetector deviceFaults(
+    private LinkMisconfigDetector deviceFaults(
             KernelStateListing listing, Map<String, String> values) {
-        return new DeviceFaultDetector(
+        return new LinkMisconfigDetector(
                 listing.links(), listing.kernelRoutes(), values, sysctls.contains(FORWARDING_V6));
     }
 
@@ -394,8 +394,8 @@ public final class IpDriver implements Driver<IpResource> {
         batch(lines, family);
         var changed =
                 Stream.concat(
-                        diff.added(IpResource.BypassRule.class).stream(),
-                        diff.removed(IpResource.BypassRule.class).stream());
+                        diff.added(IpResource.ForeignRuleBypass.class).stream(),
+                        diff.removed(IpResource.ForeignRuleBypass.class).stream());
         if (!lines.isEmpty() || changed.anyMatch(each -> each.to().isV6() == v6)) {
             batch(
                     new ForeignRuleBypassPlanner(list(family, "-d", "rule", "show"), v6).lines(),
@@ -405,13 +405,13 @@ public final class IpDriver implements Driver<IpResource> {
 
     private void probe(HostResourceDiff<IpResource> diff, List<Map<String, Object>> links)
             throws IOException {
-        var added = diff.added(IpResource.ProbePod.class);
+        var added = diff.added(IpResource.ProbeNetns.class);
         if (!added.isEmpty()) {
             var veth = ProbePodNamespace.VETH_NAME;
             probe.create(
                     added.getFirst(),
                     links.stream().anyMatch(link -> veth.equals(link.get("ifname"))));
-        } else if (!diff.removed(IpResource.ProbePod.class).isEmpty()) {
+        } else if (!diff.removed(IpResource.ProbeNetns.class).isEmpty()) {
             probe.remove();
         }
     }

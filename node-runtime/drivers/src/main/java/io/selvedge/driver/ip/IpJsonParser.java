@@ -71,7 +71,7 @@ final class IpJsonParser {
                                 ? Stream.<IpResource>of(new IpResource.OverlayDevice())
                                 : Stream.<IpResource>of();
                     }
-                    var device = Stream.<IpResource>of(new IpResource.Device(name));
+                    var device = Stream.<IpResource>of(new IpResource.FabricDevice(name));
                     var addresses =
                             addresses(link, Set.of("global", "host"))
                                     .flatMap(entry -> address(entry, name));
@@ -124,13 +124,13 @@ final class IpJsonParser {
      * Returns the probe pod, the network namespace that answers health probes, if both ends of its
      * veth are up. Its pod CIDRs are read from the interface alias.
      */
-    static Stream<IpResource.ProbePod> probePods(List<Map<String, Object>> links) {
+    static Stream<IpResource.ProbeNetns> probePods(List<Map<String, Object>> links) {
         return links.stream()
                 .filter(link ->
                         text(link, "ifalias").startsWith(ProbePodNamespace.ALIAS_PREFIX)
                                 && list(link, "flags").contains("LOWER_UP"))
                 .map(link ->
-                        new IpResource.ProbePod(
+                        new IpResource.ProbeNetns(
                                 text(link, "master"),
                                 cidrs(
                                         text(link, "ifalias")

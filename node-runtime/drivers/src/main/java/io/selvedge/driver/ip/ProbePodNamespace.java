@@ -7,7 +7,7 @@ import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.driver.netlink.NetlinkRequest;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.IpResource.ProbePod;
+import io.selvedge.plan.IpResource.ProbeNetns;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,7 +52,7 @@ public record ProbePodNamespace(CommandRunner commands, String name) {
      * prove that its addresses exist, because deleting an address deletes its routes. This must be
      * polled, because the host receives no kernel events from inside the namespace.
      */
-    boolean isIntact(ProbePod pod) throws IOException {
+    boolean isIntact(ProbeNetns pod) throws IOException {
         Set<Cidr> routed;
         try {
             routed = inside().call(ProbePodNamespace::routes);
@@ -91,7 +91,7 @@ public record ProbePodNamespace(CommandRunner commands, String name) {
      *
      * @param hasVeth whether the host has the probe pod's veth
      */
-    void create(ProbePod pod, boolean hasVeth) throws IOException {
+    void create(ProbeNetns pod, boolean hasVeth) throws IOException {
         if (hasVeth || Files.exists(path())) {
             remove();
         }

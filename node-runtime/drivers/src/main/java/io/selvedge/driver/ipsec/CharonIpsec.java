@@ -34,7 +34,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     private static final List<String> EVENTS =
             List.of("ike-updown", "child-updown", "ike-rekey", "child-rekey");
 
-    private final CharonDaemon charon;
+    private final CharonSupervisor charon;
     private final ViciClient vici;
     private final ViciSubscription events;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -57,7 +57,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
         }
     }
 
-    public CharonIpsec(CharonDaemon charon, Collection<LocalIkeKeyPair> keys) {
+    public CharonIpsec(CharonSupervisor charon, Collection<LocalIkeKeyPair> keys) {
         this.charon = charon;
         for (var key : keys) {
             keysById.put(StrongSwanKeyId.of(key.publicKey()), key);

@@ -24,12 +24,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConnectorIpsecBackend implements IpsecBackend {
     private final IpsecBackend main;
-    private final Map<IkeWorkerDaemon, IkeWorkerClient> workers = new LinkedHashMap<>();
+    private final Map<IkeWorkerDaemon, IkeWorkerIpsecBackend> workers = new LinkedHashMap<>();
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
     public ConnectorIpsecBackend(
-            CharonDaemon main,
-            SequencedMap<IkeWorkerDaemon, CharonDaemon> workers,
+            CharonSupervisor main,
+            SequencedMap<IkeWorkerDaemon, CharonSupervisor> workers,
             LocalIkeKeyPair key) {
         this.main = new CharonIpsec(main, List.of(key));
         Runnable changed = () -> listeners.forEach(Runnable::run);
@@ -37,7 +37,7 @@ public final class ConnectorIpsecBackend implements IpsecBackend {
         workers.forEach((worker, charon) ->
                 this.workers.put(
                         worker,
-                        new IkeWorkerClient(
+                        new IkeWorkerIpsecBackend(
                                 charon,
                                 workers.lastEntry().getValue(),
                                 key,

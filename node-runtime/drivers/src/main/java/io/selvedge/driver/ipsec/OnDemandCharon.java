@@ -22,19 +22,19 @@ import org.jspecify.annotations.Nullable;
  * its tunnel is still in use. Thread-safe, but only one client may observe and apply changes.
  */
 public final class OnDemandCharon {
-    private final CharonDaemon charon;
+    private final CharonSupervisor charon;
     private final LocalIkeKeyPair key;
     private volatile boolean inUse;
 
     /** Creates the instance without starting the daemon. */
-    public OnDemandCharon(CharonDaemon charon, LocalIkeKeyPair key) {
+    public OnDemandCharon(CharonSupervisor charon, LocalIkeKeyPair key) {
         this.charon = charon;
         this.key = key;
         this.inUse =
                 charon.process() != null || new CharonLauncher(charon.settings()).isResponsive();
     }
 
-    public CharonDaemon daemon() {
+    public CharonSupervisor daemon() {
         return charon;
     }
 

@@ -4,7 +4,7 @@ package io.selvedge.driver.nft;
 
 import io.selvedge.model.Digests;
 import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.FilterResource.AllowedPair;
+import io.selvedge.plan.FilterResource.AllowedCidrPair;
 import io.selvedge.plan.FilterResource.FixedRules;
 import io.selvedge.plan.FilterResource.LocalPodCidr;
 import io.selvedge.plan.HostResource;
@@ -33,12 +33,12 @@ public record BootPacketFilter(String script) implements HostResource {
             List.of(
                     FilterResource.ClusterCidr.class,
                     FilterResource.FabricCidr.class,
-                    FilterResource.LanPrefix.class,
+                    FilterResource.UnallocatedLanOverlap.class,
                     FilterResource.LocalPodCidr.class,
                     FilterResource.RemoteClusterCidr.class,
                     FilterResource.ServiceCidr.class,
                     FilterResource.FixedRules.class,
-                    FilterResource.UnderlayPrefix.class);
+                    FilterResource.OverlappingUnderlayPrefix.class);
 
     /**
      * Derives the boot filter from a plan. Returns an empty map if the plan has no packet filter.
@@ -55,7 +55,7 @@ public record BootPacketFilter(String script) implements HostResource {
         for (var from : own) {
             own.stream()
                     .filter(to -> to.isV6() == from.isV6())
-                    .map(to -> filter.get(new AllowedPair(from, to).key()))
+                    .map(to -> filter.get(new AllowedCidrPair(from, to).key()))
                     .filter(Objects::nonNull)
                     .forEach(inputs::add);
         }
@@ -75,7 +75,8 @@ public record BootPacketFilter(String script) implements HostResource {
                 // sets.
                 var atBoot = fixed.overlay() ? fixed.inClusterSet(false, null) : fixed;
                 var rules =
-                        new BootPacketFilter(FilterTable.of(atBoot, resources).replacementScript());
+                        new BootPacketFilter(
+                                FilterTableBuilder.of(atBoot, resources).replacementScript());
                 var reason =
                         new PlanReason(
                                 "the host fails closed from boot", planned.reason().records());

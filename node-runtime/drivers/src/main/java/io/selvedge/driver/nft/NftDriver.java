@@ -98,7 +98,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
                 !desired.isEmpty()
                         && !installed.hasInvalidElements
                         && ((rules != null && rules.equals(installed.rules))
-                                || table.matches(FilterTable.of(rules, List.of())));
+                                || table.matches(FilterTableBuilder.of(rules, List.of())));
         installed.rules = current ? rules : null;
         if (!current) {
             found.add(UNKNOWN_RULES);
@@ -146,7 +146,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
             } else if (rules == null && installed.elements.elements().findAny().isEmpty()) {
                 nftables.delete(NftTableName.FILTER);
             } else {
-                nftables.install(FilterTable.of(rules, installed.elements));
+                nftables.install(FilterTableBuilder.of(rules, installed.elements));
             }
         }
     }
@@ -167,7 +167,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
             if (installed.rules == null) {
                 throw otherElements;
             }
-            nftables.install(FilterTable.of(installed.rules, installed.elements));
+            nftables.install(FilterTableBuilder.of(installed.rules, installed.elements));
         }
     }
 
@@ -199,7 +199,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
     private static InstalledFilter readFilter(Nftables nftables) throws IOException {
         var filter = new InstalledFilter();
         filter.table = nftables.read(NftTableName.FILTER);
-        for (var set : PacketFilterSet.values()) {
+        for (var set : PacketFilterPrefixSet.values()) {
             for (boolean v6 : List.of(false, true)) {
                 for (var element : nftables.elements(NftTableName.FILTER, set.nftName(v6))) {
                     var decoded = NftFilterElement.decode(set, v6, element);
@@ -242,9 +242,10 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
         var packets = new TreeMap<String, Long>();
         counters()
                 .forEach((name, count) -> {
-                    if (name.startsWith(TranslationRules.COUNTER)) {
+                    if (name.startsWith(OverlayPrefixNatRules.COUNTER)) {
                         packets.put(
-                                name.substring(TranslationRules.COUNTER.length()), count.packets());
+                                name.substring(OverlayPrefixNatRules.COUNTER.length()),
+                                count.packets());
                     }
                 });
         return packets;

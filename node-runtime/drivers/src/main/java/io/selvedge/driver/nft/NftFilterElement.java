@@ -14,34 +14,38 @@ import org.jspecify.annotations.Nullable;
 /**
  * An element of one of the packet filter's nftables sets, either planned or read from the kernel.
  */
-record NftFilterElement(PacketFilterSet set, FilterElementCidrs tuple) {
+record NftFilterElement(PacketFilterPrefixSet set, FilterElementCidrs tuple) {
     /** Returns the set element for a filter resource. The fixed rules have none. */
     static Stream<NftFilterElement> of(FilterResource resource) {
         return switch (resource) {
-            case FilterResource.AllowedPair(var source, var destination) ->
-                    of(PacketFilterSet.ALLOWED_PAIRS, source, destination);
-            case FilterResource.LocalPodCidr(var cidr) -> of(PacketFilterSet.OWN_PODS, cidr);
-            case FilterResource.ClusterCidr(var cidr) -> of(PacketFilterSet.CLUSTER, cidr);
-            case FilterResource.FabricCidr(var cidr) -> of(PacketFilterSet.FABRIC, cidr);
-            case FilterResource.UnderlayPrefix(var cidr) -> of(PacketFilterSet.UNDERLAY, cidr);
-            case FilterResource.CloudPodCidr(var cidr) -> of(PacketFilterSet.CLOUD_PODS, cidr);
+            case FilterResource.AllowedCidrPair(var source, var destination) ->
+                    of(PacketFilterPrefixSet.ALLOWED_PAIRS, source, destination);
+            case FilterResource.LocalPodCidr(var cidr) -> of(PacketFilterPrefixSet.OWN_PODS, cidr);
+            case FilterResource.ClusterCidr(var cidr) -> of(PacketFilterPrefixSet.CLUSTER, cidr);
+            case FilterResource.FabricCidr(var cidr) -> of(PacketFilterPrefixSet.FABRIC, cidr);
+            case FilterResource.OverlappingUnderlayPrefix(var cidr) ->
+                    of(PacketFilterPrefixSet.UNDERLAY, cidr);
+            case FilterResource.CloudPodCidr(var cidr) ->
+                    of(PacketFilterPrefixSet.CLOUD_PODS, cidr);
             case FilterResource.CloudReachableEdgeCidr(var cidr) ->
-                    of(PacketFilterSet.OPEN_EDGES, cidr);
-            case FilterResource.RemoteClusterCidr(var cidr) -> of(PacketFilterSet.REMOTE, cidr);
+                    of(PacketFilterPrefixSet.OPEN_EDGES, cidr);
+            case FilterResource.RemoteClusterCidr(var cidr) ->
+                    of(PacketFilterPrefixSet.REMOTE, cidr);
             case FilterResource.AllowedOverlaySender(var sender, var source) ->
                     of(
                             source.isV6()
-                                    ? PacketFilterSet.IP6_SENDERS
-                                    : PacketFilterSet.IP_SENDERS,
+                                    ? PacketFilterPrefixSet.IP6_SENDERS
+                                    : PacketFilterPrefixSet.IP_SENDERS,
                             sender.asCidr(),
                             source);
-            case FilterResource.LanPrefix(var cidr) -> of(PacketFilterSet.LAN, cidr);
-            case FilterResource.ServiceCidr(var cidr) -> of(PacketFilterSet.SERVICES, cidr);
+            case FilterResource.UnallocatedLanOverlap(var cidr) ->
+                    of(PacketFilterPrefixSet.LAN, cidr);
+            case FilterResource.ServiceCidr(var cidr) -> of(PacketFilterPrefixSet.SERVICES, cidr);
             case FilterResource.FixedRules _ -> Stream.of();
         };
     }
 
-    private static Stream<NftFilterElement> of(PacketFilterSet set, Cidr... sides) {
+    private static Stream<NftFilterElement> of(PacketFilterPrefixSet set, Cidr... sides) {
         return Stream.of(new NftFilterElement(set, FilterElementCidrs.of(sides)));
     }
 
@@ -49,7 +53,8 @@ record NftFilterElement(PacketFilterSet set, FilterElementCidrs tuple) {
      * Decodes an element, or returns null if another program has added one that no plan can
      * contain.
      */
-    static @Nullable NftFilterElement decode(PacketFilterSet set, boolean v6, NftElement element) {
+    static @Nullable NftFilterElement decode(
+            PacketFilterPrefixSet set, boolean v6, NftElement element) {
         var first = element.key().toArray();
         var last = element.value().toArray();
         if (element.kind() == NftElement.ValueKind.INTERVAL_END) {
@@ -65,7 +70,8 @@ record NftFilterElement(PacketFilterSet set, FilterElementCidrs tuple) {
             }
         }
         int size = v6 ? 16 : 4;
-        int secondSize = set.listsSenders() ? (set == PacketFilterSet.IP6_SENDERS ? 16 : 4) : size;
+        int secondSize =
+                set.listsSenders() ? (set == PacketFilterPrefixSet.IP6_SENDERS ? 16 : 4) : size;
         if (first.length != (set.hasPairs() ? size + secondSize : size)
                 || last.length != first.length) {
             return null;

@@ -54,7 +54,7 @@ public final class NftHookCounters implements AutoCloseable {
      * @param unchanged the packets that passed the last hook with the selector's addresses
      * @param translated the packets that passed the last hook after NAT
      */
-    public record Counts(long entered, long forwarded, long unchanged, long translated) {}
+    public record CheckpointCounts(long entered, long forwarded, long unchanged, long translated) {}
 
     private NftHookCounters(Nftables nftables, NftTableName table, List<PacketSelector> selectors) {
         this.nftables = nftables;
@@ -113,18 +113,18 @@ public final class NftHookCounters implements AutoCloseable {
     }
 
     /** Returns the counts so far, by selector. */
-    public Map<PacketSelector, Counts> read() throws IOException {
+    public Map<PacketSelector, CheckpointCounts> read() throws IOException {
         var packets = new HashMap<String, Long>();
         nftables.counters(table).forEach((name, counter) -> packets.put(name, counter.packets()));
         if (packets.isEmpty() && !selectors.isEmpty()) {
             throw new IOException(
                     "another program has deleted the nftables table " + table.fullName());
         }
-        var counts = new LinkedHashMap<PacketSelector, Counts>();
+        var counts = new LinkedHashMap<PacketSelector, CheckpointCounts>();
         for (int i = 0; i < selectors.size(); i++) {
             counts.put(
                     selectors.get(i),
-                    new Counts(
+                    new CheckpointCounts(
                             packets.getOrDefault("entered" + i, 0L),
                             packets.getOrDefault("forwarded" + i, 0L),
                             packets.getOrDefault("unchanged" + i, 0L),

@@ -25,8 +25,11 @@ import java.util.stream.Collectors;
 final class NftRules {
 
     private static final Pattern DEVICE_NAME = Pattern.compile("[A-Za-z0-9_.-]{1,15}");
-    private static final List<PacketFilterSet> PROTECTED =
-            List.of(PacketFilterSet.CLUSTER, PacketFilterSet.FABRIC, PacketFilterSet.SERVICES);
+    private static final List<PacketFilterPrefixSet> PROTECTED =
+            List.of(
+                    PacketFilterPrefixSet.CLUSTER,
+                    PacketFilterPrefixSet.FABRIC,
+                    PacketFilterPrefixSet.SERVICES);
 
     /** Whether the kernel supports XFRM, which the {@code rt ipsec} match requires. */
     private static final boolean HAS_XFRM =
@@ -82,7 +85,7 @@ final class NftRules {
         rules.rawOutputChain();
         var translation = fixed.translation();
         if (translation != null) {
-            new TranslationRules(translation).addTo(table);
+            new OverlayPrefixNatRules(translation).addTo(table);
         }
     }
 
@@ -169,7 +172,7 @@ final class NftRules {
                 prefixes.forEach(
                         prefix -> line.append("%s %s != %s ".formatted(ipKeyword, side, prefix)));
                 if (fixed.protectsRemoteCidrs()) {
-                    var remote = PacketFilterSet.REMOTE.nftName(ipKeyword.equals("ip6"));
+                    var remote = PacketFilterPrefixSet.REMOTE.nftName(ipKeyword.equals("ip6"));
                     line.append("%s %s != @%s ".formatted(ipKeyword, side, remote));
                 }
             }
@@ -359,7 +362,7 @@ final class NftRules {
         lines.add("oifname " + internalDevices + " accept");
         lines.add("IP daddr @lanN accept");
         lines.add("IP daddr @underlayN fib saddr type local accept");
-        for (var set : List.of(PacketFilterSet.CLUSTER, PacketFilterSet.FABRIC)) {
+        for (var set : List.of(PacketFilterPrefixSet.CLUSTER, PacketFilterPrefixSet.FABRIC)) {
             var match = "IP daddr @" + set.nftName("N");
             lines.add(match + " counter name \"clear_dropped\" drop");
         }

@@ -5,10 +5,10 @@ package io.selvedge.driver.nft;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.Digests;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.HostNat;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.IkeWorkerDaemon;
+import io.selvedge.plan.NodeAddressNatPlan;
 import io.selvedge.plan.Plan;
 import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
@@ -20,8 +20,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The nftables table that implements a {@link HostNat}. The table only translates addresses; the
- * packet filter still decides whether the translated packets are allowed.
+ * The nftables table that implements a {@link NodeAddressNatPlan}. The table only translates
+ * addresses; the packet filter still decides whether the translated packets are allowed.
  */
 public record NodeAddressNatRules(NftTable table) implements HostResource {
     /**
@@ -71,7 +71,7 @@ public record NodeAddressNatRules(NftTable table) implements HostResource {
      * The DNAT chain runs after kube-proxy's DNAT, and the SNAT chain runs before kube-proxy's
      * SNAT.
      */
-    private static NftTable table(HostNat hosts, String tunnels) {
+    private static NftTable table(NodeAddressNatPlan hosts, String tunnels) {
         var table = NftTable.builder(NftTableName.HOST_NAT);
         for (boolean v6 : List.of(false, true)) {
             int family = v6 ? 6 : 4;
@@ -156,7 +156,7 @@ public record NodeAddressNatRules(NftTable table) implements HostResource {
      * chain runs before those of Services and hostPorts, so that no workload can take the port.
      */
     private static void addApiRelay(
-            HostNat.ApiServerRelay relay, NftTable.Builder table, List<String> snat) {
+            NodeAddressNatPlan.ApiServerRelay relay, NftTable.Builder table, List<String> snat) {
         var dnat = new ArrayList<String>();
         for (var gateway : relay.gateways()) {
             var servers =

@@ -77,14 +77,15 @@ record OverlayRules(FixedRules fixed) {
     private List<String> senderRules() {
         var lines = new ArrayList<String>();
         if (fixed.translation() != null) {
-            lines.add("jump " + TranslationRules.FORM_CHECK);
+            lines.add("jump " + OverlayPrefixNatRules.FORM_CHECK);
         }
         for (boolean v6 : List.of(false, true)) {
-            for (var set : List.of(PacketFilterSet.IP_SENDERS, PacketFilterSet.IP6_SENDERS)) {
+            for (var set :
+                    List.of(PacketFilterPrefixSet.IP_SENDERS, PacketFilterPrefixSet.IP6_SENDERS)) {
                 lines.add(
                         "%s %s @%s accept"
                                 .formatted(
-                                        encapsulates(set == PacketFilterSet.IP6_SENDERS),
+                                        encapsulates(set == PacketFilterPrefixSet.IP6_SENDERS),
                                         set.senderKey(v6),
                                         set.nftName(v6)));
             }

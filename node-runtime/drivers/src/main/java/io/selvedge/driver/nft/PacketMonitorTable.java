@@ -5,9 +5,9 @@ package io.selvedge.driver.nft;
 import io.selvedge.plan.HostNetworkSettings;
 
 /**
- * The table that observes packets for {@link NftQuotaAlarm}, {@link NftBlockedPortRecorder} and
- * {@link NftUnforwardedFlows}. It drops nothing. The observers share the base chains, and each
- * installs the rules of its own chains. The chains of an unused observer are empty.
+ * The table that observes packets for {@link NftQuotaTrafficAlarm}, {@link NftBlockedPortRecorder}
+ * and {@link NftDroppedFlowRecorder}. It drops nothing. The observers share the base chains, and
+ * each installs the rules of its own chains. The chains of an unused observer are empty.
  */
 final class PacketMonitorTable {
     static final String TUNNELS = NftTable.anonymousSet(HostNetworkSettings.TUNNEL_DEVICES);

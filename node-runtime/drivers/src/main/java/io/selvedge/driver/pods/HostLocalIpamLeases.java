@@ -31,9 +31,9 @@ public final class HostLocalIpamLeases {
     private static final int LOCK_EXCLUSIVE_NOW = 2 | 4;
 
     private final Path directory;
-    private final List<CriRuntime> runtimes;
-    private final CniResultCache results;
-    private final Set<CriRuntime> responded = new HashSet<>();
+    private final List<CriPodLister> runtimes;
+    private final CniCachePodLister results;
+    private final Set<CriPodLister> responded = new HashSet<>();
     private final Map<Lease, Long> orphanedAt = new HashMap<>();
 
     /** A file of host-local, which is named after the address and starts with the sandbox ID. */
@@ -42,8 +42,8 @@ public final class HostLocalIpamLeases {
     /** Creates an instance for the lease directory of one network. */
     public HostLocalIpamLeases(Path directory, List<Path> runtimes, Path results) {
         this.directory = directory;
-        this.runtimes = runtimes.stream().map(CriRuntime::new).toList();
-        this.results = new CniResultCache(results);
+        this.runtimes = runtimes.stream().map(CriPodLister::new).toList();
+        this.results = new CniCachePodLister(results);
     }
 
     /** Returns the leases in a directory. */
@@ -90,7 +90,7 @@ public final class HostLocalIpamLeases {
     /** Returns the leases that no runtime knows, and whose address is behind no bridge port. */
     private Set<Lease> orphans(Set<Lease> leases, String bridge) throws IOException {
         var orphans = new HashSet<>(leases);
-        for (var runtime : leases.isEmpty() ? List.<CriRuntime>of() : runtimes) {
+        for (var runtime : leases.isEmpty() ? List.<CriPodLister>of() : runtimes) {
             try {
                 var known = Set.copyOf(runtime.sandboxIds());
                 orphans.removeIf(lease -> known.contains(lease.sandbox()));

@@ -65,9 +65,9 @@ public final class HostPodAttachmentSource implements PodAttachmentSource {
     private final BridgePortClient links;
     private final Path directory;
     private final Path leases;
-    private final CniResultCache results;
+    private final CniCachePodLister results;
     private final String probePort;
-    private final SortedMap<String, Entry> identified = new TreeMap<>();
+    private final SortedMap<String, IdentifiedBridgePort> identified = new TreeMap<>();
     private final Set<String> acknowledged = new HashSet<>();
 
     /** The ID of the network namespace at the other end of each port, by port name. */
@@ -82,9 +82,10 @@ public final class HostPodAttachmentSource implements PodAttachmentSource {
      * @param file the attachment file, or null if the port was identified from another source
      * @param device the pod's device in the CNI result; empty if it is unknown
      */
-    private record Entry(PodAttachment pod, String sandbox, @Nullable Path file, Map<?, ?> device) {
-        Entry withAddresses(List<IpAddress> addresses) {
-            return new Entry(pod.withAddresses(addresses), sandbox, file, device);
+    private record IdentifiedBridgePort(
+            PodAttachment pod, String sandbox, @Nullable Path file, Map<?, ?> device) {
+        IdentifiedBridgePort withAddresses(List<IpAddress> addresses) {
+            return new IdentifiedBridgePort(pod.withAddresses(addresses), sandbox, file, device);
         }
     }
 
@@ -100,7 +101,7 @@ public final class HostPodAttachmentSource implements PodAttachmentSource {
         this.links = new BridgePortClient(Netlink.routing());
         this.directory = ipamDir.resolve(DIRECTORY);
         this.leases = ipamDir.resolve(HostNetworkSettings.NETWORK);
-        this.results = new CniResultCache(results);
+        this.results = new CniCachePodLister(results);
         this.probePort = probePort;
     }
 
@@ -147,7 +148,7 @@ public final class HostPodAttachmentSource implements PodAttachmentSource {
             inspectNamespaces(network, remaining);
         }
         return new BridgePorts(
-                identified.values().stream().map(Entry::pod).toList(),
+                identified.values().stream().map(IdentifiedBridgePort::pod).toList(),
                 acknowledged,
                 unidentified());
     }
@@ -159,7 +160,7 @@ public final class HostPodAttachmentSource implements PodAttachmentSource {
     }
 
     /** Identifies a port. Its addresses are taken from any older port that still has them. */
-    private void add(Entry entry) {
+    private void add(IdentifiedBridgePort entry) {
         var addresses =
                 entry.pod().addresses().stream()
                         .filter(address -> {
@@ -198,8 +199,8 @@ public final class HostPodAttachmentSource implements PodAttachmentSource {
     }
 
     /** Returns the attachment files that were not read before, those of open ports first. */
-    private List<Entry> readFiles() throws IOException {
-        var entries = new ArrayList<Entry>();
+    private List<IdentifiedBridgePort> readFiles() throws IOException {
+        var entries = new ArrayList<IdentifiedBridgePort>();
         if (!Files.isDirectory(directory)) {
             return entries;
         }
@@ -225,7 +226,7 @@ public final class HostPodAttachmentSource implements PodAttachmentSource {
     }
 
     /** Parses an attachment file. Returns null if it is invalid or from a previous boot. */
-    private static @Nullable Entry parse(Path file) throws IOException {
+    private static @Nullable IdentifiedBridgePort parse(Path file) throws IOException {
         var boot = bootId();
         try {
             var lines = BoundedFileReader.text(file, MAX_FILE_BYTES).split("\n", 4);
@@ -253,10 +254,10 @@ public final class HostPodAttachmentSource implements PodAttachmentSource {
      * Returns the entry for a CNI result, or null if it has no port. The bridge plugin lists the
      * bridge, the port and the pod's device, and later plugins may append devices.
      */
-    private static @Nullable Entry entry(
+    private static @Nullable IdentifiedBridgePort entry(
             String sandbox, Map<String, String> arguments, Map<?, ?> result, @Nullable Path file) {
         var hostDevices =
-                CniResultCache.objects(result.get("interfaces"))
+                CniCachePodLister.objects(result.get("interfaces"))
                         .takeWhile(device -> device.get("sandbox") == null)
                         .map(device -> String.valueOf(device.get("name")))
                         .toList();
@@ -264,7 +265,7 @@ public final class HostPodAttachmentSource implements PodAttachmentSource {
             return null;
         }
         var device =
-                CniResultCache.objects(result.get("interfaces"))
+                CniCachePodLister.objects(result.get("interfaces"))
                         .filter(each -> each.get("sandbox") != null)
                         .findFirst()
                         .orElse(Map.of());
@@ -274,11 +275,11 @@ public final class HostPodAttachmentSource implements PodAttachmentSource {
                         arguments.getOrDefault("K8S_POD_NAMESPACE", ""),
                         arguments.getOrDefault("K8S_POD_NAME", ""),
                         arguments.getOrDefault("K8S_POD_UID", ""),
-                        CniResultCache.addresses(result),
+                        CniCachePodLister.addresses(result),
                         device.get("mac") instanceof String mac && MAC.matcher(mac).matches()
                                 ? Bytes.ofHex(mac.replace(":", ""))
                                 : Bytes.EMPTY);
-        return new Entry(pod, sandbox, file, device);
+        return new IdentifiedBridgePort(pod, sandbox, file, device);
     }
 
     /**
@@ -291,7 +292,7 @@ public final class HostPodAttachmentSource implements PodAttachmentSource {
         resultsModified = modified;
         if (always || resultReads < 2) {
             for (var cached : results.running()) {
-                var arguments = CniResultCache.arguments(cached.cached());
+                var arguments = CniCachePodLister.arguments(cached.cached());
                 var entry = entry(cached.id(), arguments, cached.result(), null);
                 if (entry != null && unidentified().contains(entry.pod().hostInterface())) {
                     add(entry);
@@ -322,7 +323,7 @@ public final class HostPodAttachmentSource implements PodAttachmentSource {
                     && addresses.stream()
                             .allMatch(each -> Collections.frequency(used, each) == 1)) {
                 var pod = new PodAttachment(port, "", "", "", addresses, Bytes.EMPTY);
-                add(new Entry(pod, owners.iterator().next(), null, Map.of()));
+                add(new IdentifiedBridgePort(pod, owners.iterator().next(), null, Map.of()));
             }
         });
     }
@@ -375,7 +376,9 @@ public final class HostPodAttachmentSource implements PodAttachmentSource {
         if (entry.file() != null && !entry.file().equals(file)) {
             Files.deleteIfExists(entry.file());
         }
-        identified.put(hostInterface, new Entry(pod, entry.sandbox(), file, entry.device()));
+        identified.put(
+                hostInterface,
+                new IdentifiedBridgePort(pod, entry.sandbox(), file, entry.device()));
         acknowledged.add(hostInterface);
     }
 

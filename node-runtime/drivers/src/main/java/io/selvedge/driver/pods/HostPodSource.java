@@ -29,10 +29,10 @@ public final class HostPodSource implements PodSource {
     private static final Logger LOG = LoggerFactory.getLogger(HostPodSource.class);
 
     private final Path leases;
-    private final List<CriRuntime> runtimes;
+    private final List<CriPodLister> runtimes;
     private final List<Path> kubelets;
-    private final CniResultCache results;
-    private @Nullable CriRuntime trustedRuntime;
+    private final CniCachePodLister results;
+    private @Nullable CriPodLister trustedRuntime;
 
     /**
      * Creates a pod source for the given host paths.
@@ -44,9 +44,9 @@ public final class HostPodSource implements PodSource {
      */
     public HostPodSource(Path leases, List<Path> runtimes, List<Path> kubelets, Path results) {
         this.leases = leases;
-        this.runtimes = runtimes.stream().map(CriRuntime::new).toList();
+        this.runtimes = runtimes.stream().map(CriPodLister::new).toList();
         this.kubelets = List.copyOf(kubelets);
-        this.results = new CniResultCache(results);
+        this.results = new CniCachePodLister(results);
     }
 
     @Override

@@ -43,7 +43,9 @@ class CniDriverTest extends CniContract {
         Golden.assertEquals(
                 "cni/10-selvedge.conflist",
                 ConflistJson.render(
-                        firstPlan().getFirst(), new CniScripts(null, IPAM, null), List.of()));
+                        firstPlan().getFirst(),
+                        new CniPluginInstaller(null, IPAM, null),
+                        List.of()));
     }
 
     @ParameterizedTest

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.driver.icmp.IcmpPinger.EchoResult;
 import io.selvedge.driver.icmp.IcmpPinger.PingSeries;
 import io.selvedge.model.IpAddress;
-import io.selvedge.paths.PathEstimator;
+import io.selvedge.paths.PathRttLossEstimator;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -89,7 +89,7 @@ abstract class PingerContract {
     @Test
     void waitsForAdaptiveTimeoutEvenAfterSeriesIsStopped() throws IOException {
         var release = delayNextReply();
-        var listener = new Recorder(PathEstimator.MAX_MILLIS);
+        var listener = new Recorder(PathRttLossEstimator.MAX_MILLIS);
         var stop = pinger().start(new PingSeries(EMPTY, List.of(PEER), 2, 60_000, 10), 0, listener);
         pause();
 

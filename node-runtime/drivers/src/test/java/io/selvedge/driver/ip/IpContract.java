@@ -29,7 +29,7 @@ abstract class IpContract extends DriverContract<IpResource> {
     @Override
     protected List<IpResource> firstPlan() {
         return List.of(
-                new IpResource.Device("selvedge0"),
+                new IpResource.FabricDevice("selvedge0"),
                 new IpResource.Address(IpAddress.parse("100.71.0.11"), "selvedge0"),
                 new IpResource.Address(IpAddress.parse("10.244.1.1"), "selvedge0"),
                 new IpResource.Address(IpAddress.parse("fd71::11"), "selvedge0"),
@@ -44,7 +44,7 @@ abstract class IpContract extends DriverContract<IpResource> {
                 Route.toDevice(Cidr.parse("10.96.0.0/16"), "selvedge0"),
                 Route.toDevice(Cidr.parse("fd96::/112"), "selvedge0"),
                 new IpResource.PodBridge("cni0", PODS),
-                new IpResource.ProbePod("cni0", PODS),
+                new IpResource.ProbeNetns("cni0", PODS),
                 Rule.toMain(Cidr.parse("10.244.1.0/24"), 100),
                 Rule.toMain(Cidr.parse("10.9.9.9/32"), 100),
                 Rule.toMain(Cidr.parse("fd44:0:0:1::/64"), 100),
@@ -71,7 +71,7 @@ abstract class IpContract extends DriverContract<IpResource> {
     @Override
     protected List<IpResource> secondPlan() {
         return List.of(
-                new IpResource.Device("selvedge0"),
+                new IpResource.FabricDevice("selvedge0"),
                 new IpResource.Address(IpAddress.parse("100.71.0.11"), "selvedge0"),
                 new IpResource.Address(IpAddress.parse("10.244.7.1"), "selvedge0"),
                 Route.unreachable(Cidr.parse("10.244.0.0/16")),
@@ -81,7 +81,7 @@ abstract class IpContract extends DriverContract<IpResource> {
                 Route.edge(Cidr.parse("fd44:0:0:5::/64"), null),
                 Route.toDevice(Cidr.parse("10.97.0.0/16"), "selvedge0"),
                 new IpResource.PodBridge("cni0", OTHER_PODS),
-                new IpResource.ProbePod("cni0", OTHER_PODS),
+                new IpResource.ProbeNetns("cni0", OTHER_PODS),
                 Rule.toMain(Cidr.parse("10.244.7.0/24"), 100),
                 new IpResource.DeviceForwarding("lo"),
                 new IpResource.Sysctl(SETTING, "1"));

@@ -56,7 +56,7 @@ class IpDriverNetnsIT extends IpContract {
     protected void drift(IpResource resource) {
         node.exec(
                 switch (resource) {
-                    case IpResource.Device(var name) -> "ip link del " + name;
+                    case IpResource.FabricDevice(var name) -> "ip link del " + name;
                     case IpResource.Address(var address, var device) ->
                             "ip address del %s dev %s".formatted(address.asCidr(), device);
                     case Route route ->
@@ -65,7 +65,7 @@ class IpDriverNetnsIT extends IpContract {
                             (rule.v6() ? "ip -6 rule del" : "ip rule del") + rule.arguments();
                     case IpResource.PodBridge(var name, _) ->
                             "ip address flush dev %s scope global".formatted(name);
-                    case IpResource.ProbePod _ -> "ip link del selvedge-probe";
+                    case IpResource.ProbeNetns _ -> "ip link del selvedge-probe";
                     default -> throw new AssertionError("cannot remove " + resource);
                 });
     }
@@ -221,7 +221,7 @@ class IpDriverNetnsIT extends IpContract {
                         Route.unreachable(all),
                         Rule.toMain(Cidr.parse(pods), HostNetworkSettings.FIRST_PRIORITY),
                         Rule.toMain(all, HostNetworkSettings.LAST_PRIORITY),
-                        new IpResource.BypassRule(all));
+                        new IpResource.ForeignRuleBypass(all));
         var ip = "ip " + family + " ";
         var initialRules = node.exec(ip + "rule");
         reconcile(plan);
@@ -332,7 +332,7 @@ class IpDriverNetnsIT extends IpContract {
     @Test
     void appliesRestOfPlanWhenSysctlDeviceIsMissing() throws IOException {
         var early = new IpResource.Sysctl("net.ipv4.conf.ipsec0.send_redirects", "0");
-        var plan = List.<IpResource>of(new IpResource.Device("selvedge0"), early);
+        var plan = List.<IpResource>of(new IpResource.FabricDevice("selvedge0"), early);
         assertThatThrownBy(() -> reconcile(plan)).hasMessageContaining("ipsec0");
         assertThat(HostResource.keys(openDriver().observe())).contains("device selvedge0");
     }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.condition.EnabledIf;
         disabledReason =
                 "this kernel has no ESP; multi-jvm-tests/kernel-esp.sh runs it in an emulator")
 @Tag("kernel")
-class KernelIpsecIT extends CharonDaemonContract {
+class KernelIpsecIT extends CharonSupervisorContract {
     /**
      * Returns whether the kernel supports ESP. The check is deliberately independent of the
      * product's own detection.

@@ -59,6 +59,7 @@ class OnDemandCharonTest {
 
     private IpsecBackend newClient() {
         var key = new LocalIkeKeyPair(CharonSettingsTest.KEY, Bytes.ofHex("cafe"));
-        return new OnDemandCharon(new CharonDaemon(settings(), EspBackend.KERNEL), key).newClient();
+        return new OnDemandCharon(new CharonSupervisor(settings(), EspBackend.KERNEL), key)
+                .newClient();
     }
 }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("kernel")
-class UserspaceIpsecIT extends CharonDaemonContract {
+class UserspaceIpsecIT extends CharonSupervisorContract {
     @Override
     EspBackend esp() {
         return EspBackend.USERSPACE;
@@ -24,14 +24,14 @@ class UserspaceIpsecIT extends CharonDaemonContract {
 
     @Test
     void autoModeKeepsUserspaceEspButPrefersKernelOnNewNode() throws IOException {
-        var auto = new CharonDaemon(settings("left", leftNamespace), EspBackend.AUTO);
+        var auto = new CharonSupervisor(settings("left", leftNamespace), EspBackend.AUTO);
         assertThat(auto.ensureRunning()).as("started another daemon").isFalse();
         killLeftDaemon();
         auto.ensureRunning();
         assertThat(auto.esp()).isEqualTo(EspBackend.USERSPACE);
         auto.stop();
 
-        leftCharon = new CharonDaemon(settings("new", leftNamespace), EspBackend.AUTO);
+        leftCharon = new CharonSupervisor(settings("new", leftNamespace), EspBackend.AUTO);
         leftCharon.ensureRunning();
         assertThat(leftCharon.esp())
                 .isEqualTo(
@@ -42,7 +42,7 @@ class UserspaceIpsecIT extends CharonDaemonContract {
 
     @Test
     void switchesToKernelEspOrFailsWithHint() throws IOException {
-        var kernel = new CharonDaemon(settings("left", leftNamespace), EspBackend.KERNEL);
+        var kernel = new CharonSupervisor(settings("left", leftNamespace), EspBackend.KERNEL);
         if (KernelIpsecIT.kernelSupportsEsp()) {
             assertThat(kernel.ensureRunning()).as("started another daemon").isTrue();
             assertThat(kernel.esp()).isEqualTo(EspBackend.KERNEL);

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.TransportProtocol;
-import io.selvedge.plan.policy.PodResolver;
+import io.selvedge.plan.policy.PodByAddressResolver;
 import io.selvedge.plan.policy.PolicyCompiler;
 import io.selvedge.plan.policy.PolicyConnection;
 import io.selvedge.plan.policy.PolicyEvaluator;
@@ -35,7 +35,7 @@ class CompiledPolicyProperties {
 
         var inputs = world.inputs();
         var evaluator = PolicyEvaluator.of(world.snapshot());
-        var resolver = PodResolver.of(inputs);
+        var resolver = PodByAddressResolver.of(inputs);
         var local = new HashSet<IpAddress>();
         for (var attachment : inputs.attachments()) {
             for (var address : attachment.addresses()) {
@@ -73,7 +73,7 @@ class CompiledPolicyProperties {
                                     resolver.end(node),
                                     protocol,
                                     port,
-                                    PolicyConnection.EndRelation.TO_OWN_NODE);
+                                    PolicyConnection.ExemptionReason.TO_OWN_NODE);
                     assertThat(table.allowsToNode(pod, node, protocol, port))
                             .as("%s", toNode)
                             .isEqualTo(evaluator.allows(toNode));

@@ -7,7 +7,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.model.TransportProtocol;
-import io.selvedge.plan.policy.PolicyChange;
+import io.selvedge.plan.policy.CompiledPolicyDelta;
 import io.selvedge.plan.policy.PolicyResource;
 import io.selvedge.plan.policy.PolicyResource.AddressElement;
 import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
@@ -16,8 +16,8 @@ import io.selvedge.plan.policy.PolicyResource.CidrElement;
 import io.selvedge.plan.policy.PolicyResource.ConnectionSide;
 import io.selvedge.plan.policy.PolicyResource.Hook;
 import io.selvedge.plan.policy.PolicyResource.Match;
-import io.selvedge.plan.policy.PolicyResource.PodChain;
-import io.selvedge.plan.policy.PolicyResource.PortElement;
+import io.selvedge.plan.policy.PolicyResource.NamedPortSetElement;
+import io.selvedge.plan.policy.PolicyResource.PodChainBinding;
 import io.selvedge.plan.policy.PolicyResource.Verdict;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -141,7 +141,7 @@ public final class MemoryPolicyTable implements PolicyTable {
     }
 
     @Override
-    public synchronized int change(PolicyChange change) throws IOException {
+    public synchronized int change(CompiledPolicyDelta change) throws IOException {
         failIfInjected();
         require(installed, "the table is not installed", change);
         var desired = new HashSet<>(content.resources);
@@ -224,7 +224,7 @@ public final class MemoryPolicyTable implements PolicyTable {
                     case AllowedBridgePort(var port, var address, _) ->
                             ports.add(Map.entry(port, address));
                     case Chain chain -> chains.put(chain.name(), chain);
-                    case PodChain(var address, var hook, var chain) ->
+                    case PodChainBinding(var address, var hook, var chain) ->
                             assignments.put(Map.entry(address, hook), chain);
                     case CidrElement(var set, var cidr) ->
                             cidrSets.computeIfAbsent(set, _ -> new ArrayList<>()).add(cidr);
@@ -256,22 +256,23 @@ public final class MemoryPolicyTable implements PolicyTable {
             var protocol = packet.protocol();
             int port = packet.port();
             return switch (match) {
-                case Match.Address(var side, var set, var negated) ->
+                case Match.AddressSetMatch(var side, var set, var negated) ->
                         resources.contains(new AddressElement(set, packet.at(side))) != negated;
-                case Match.CidrSet(var side, var set) ->
+                case Match.CidrSetMatch(var side, var set) ->
                         cidrSets.getOrDefault(set, List.of()).stream()
                                 .anyMatch(cidr -> cidr.contains(packet.at(side)));
-                case Match.Cidrs(var side, var cidrs) ->
+                case Match.CidrListMatch(var side, var cidrs) ->
                         cidrs.stream().anyMatch(cidr -> cidr.contains(packet.at(side)));
-                case Match.PortRange range ->
+                case Match.PortRangeMatch range ->
                         range.protocol() == protocol
                                 && range.first() <= port
                                 && port <= range.last();
-                case Match.DestinationTranslated() -> packet.translated();
-                case Match.PortSet(var set) ->
+                case Match.DnatMatch() -> packet.translated();
+                case Match.NamedPortSetMatch(var set) ->
                         protocol != null
                                 && resources.contains(
-                                        new PortElement(set, packet.server(), protocol, port));
+                                        new NamedPortSetElement(
+                                                set, packet.server(), protocol, port));
             };
         }
 
@@ -283,11 +284,11 @@ public final class MemoryPolicyTable implements PolicyTable {
                 for (var rule : chain.rules()) {
                     for (var match : rule.matches()) {
                         switch (match) {
-                            case Match.Address address -> sets.add(address.set());
-                            case Match.CidrSet cidrs -> sets.add(cidrs.set());
-                            case Match.PortSet ports -> sets.add(ports.set());
-                            case Match.Cidrs cidrs -> requireDisjoint(cidrs.cidrs());
-                            case Match.PortRange _, Match.DestinationTranslated _ -> {}
+                            case Match.AddressSetMatch address -> sets.add(address.set());
+                            case Match.CidrSetMatch cidrs -> sets.add(cidrs.set());
+                            case Match.NamedPortSetMatch ports -> sets.add(ports.set());
+                            case Match.CidrListMatch cidrs -> requireDisjoint(cidrs.cidrs());
+                            case Match.PortRangeMatch _, Match.DnatMatch _ -> {}
                         }
                     }
                 }
@@ -299,13 +300,13 @@ public final class MemoryPolicyTable implements PolicyTable {
                 boolean valid =
                         switch (resource) {
                             case Chain chain -> chain.equals(chains.get(chain.name()));
-                            case PodChain(var address, var hook, var chain) ->
+                            case PodChainBinding(var address, var hook, var chain) ->
                                     chains.containsKey(chain)
                                             && chain.equals(
                                                     assignments.get(Map.entry(address, hook)));
                             case AddressElement element -> sets.contains(element.set());
                             case CidrElement element -> sets.contains(element.set());
-                            case PortElement element -> sets.contains(element.set());
+                            case NamedPortSetElement element -> sets.contains(element.set());
                             case AllowedBridgePort _ -> true;
                         };
                 require(valid, "a key is used twice, or a chain or set is missing", resource);

@@ -8,14 +8,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
-import io.selvedge.plan.policy.PolicyChange;
+import io.selvedge.plan.policy.CompiledPolicyDelta;
 import io.selvedge.plan.policy.PolicyResource;
 import io.selvedge.plan.policy.PolicyResource.AddressElement;
 import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
 import io.selvedge.plan.policy.PolicyResource.Chain;
 import io.selvedge.plan.policy.PolicyResource.ChainRule;
 import io.selvedge.plan.policy.PolicyResource.Hook;
-import io.selvedge.plan.policy.PolicyResource.PodChain;
+import io.selvedge.plan.policy.PolicyResource.PodChainBinding;
 import io.selvedge.plan.policy.PolicyResource.Verdict;
 import java.io.IOException;
 import java.util.List;
@@ -29,13 +29,13 @@ class MemoryPolicyTableTest {
     @Test
     void inconsistentChangeIsRejectedAndChangesNothing() throws IOException {
         var table = new MemoryPolicyTable();
-        var initial = List.<PolicyResource>of(DROP, new PodChain(POD, Hook.INGRESS, "drop"));
+        var initial = List.<PolicyResource>of(DROP, new PodChainBinding(POD, Hook.INGRESS, "drop"));
         table.sync("cni0", List.of(), initial);
 
         for (var change :
                 List.of(
-                        new PolicyChange(List.of(DROP), List.of()),
-                        new PolicyChange(
+                        new CompiledPolicyDelta(List.of(DROP), List.of()),
+                        new CompiledPolicyDelta(
                                 List.of(new AllowedBridgePort("veth0", POD, Bytes.EMPTY)),
                                 List.of()),
                         adding(DROP),
@@ -49,8 +49,8 @@ class MemoryPolicyTableTest {
         }
     }
 
-    private static PolicyChange adding(PolicyResource resource) {
-        return new PolicyChange(List.of(), List.of(resource));
+    private static CompiledPolicyDelta adding(PolicyResource resource) {
+        return new CompiledPolicyDelta(List.of(), List.of(resource));
     }
 
     private static Chain chain(String name, Verdict verdict) {

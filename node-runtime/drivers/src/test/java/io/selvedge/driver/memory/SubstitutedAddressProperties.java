@@ -8,11 +8,11 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.plan.policy.GatewayAddressSubstitutions;
 import io.selvedge.plan.policy.GatewayAddressSubstitutions.RelayedPort;
-import io.selvedge.plan.policy.PodResolver;
+import io.selvedge.plan.policy.PodByAddressResolver;
 import io.selvedge.plan.policy.PolicyCompiler;
 import io.selvedge.plan.policy.PolicyConnection;
 import io.selvedge.plan.policy.PolicyConnection.End;
-import io.selvedge.plan.policy.PolicyConnection.EndRelation;
+import io.selvedge.plan.policy.PolicyConnection.ExemptionReason;
 import io.selvedge.plan.policy.PolicyEvaluator;
 import io.selvedge.plan.policy.RandomPolicyWorld;
 import java.io.IOException;
@@ -59,7 +59,7 @@ class SubstitutedAddressProperties {
                     .isEqualTo(Set.copyOf(new PolicyCompiler().update(inputs).added()));
 
             var evaluator = PolicyEvaluator.of(world.snapshot());
-            var resolver = PodResolver.of(inputs);
+            var resolver = PodByAddressResolver.of(inputs);
             for (var attachment : inputs.attachments()) {
                 var pod = attachment.addresses().get(v6 ? 1 : 0);
                 var client = resolver.end(pod);
@@ -70,7 +70,7 @@ class SubstitutedAddressProperties {
                                 new End(null, real.get(1)),
                                 TCP,
                                 81,
-                                EndRelation.TO_OWN_NODE);
+                                ExemptionReason.TO_OWN_NODE);
                 assertThat(table.allowsTranslated(pod, gateway, TCP, 7950))
                         .as("%s", toApi)
                         .isEqualTo(evaluator.allows(toApi))

@@ -39,9 +39,9 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Tag("kernel")
 class FilterNetnsIT {
-    private static final FilterResource.AllowedPair OUTBOUND_PAIR =
+    private static final FilterResource.AllowedCidrPair OUTBOUND_PAIR =
             NftContract.pair("10.244.1.0/24", "10.244.2.0/24");
-    private static final FilterResource.AllowedPair INBOUND_PAIR =
+    private static final FilterResource.AllowedCidrPair INBOUND_PAIR =
             NftContract.pair("10.244.2.0/24", "10.244.1.0/24");
 
     private final NetworkNamespace node = NetworkNamespace.create("machine-f");

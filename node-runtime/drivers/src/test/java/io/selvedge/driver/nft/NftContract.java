@@ -36,8 +36,8 @@ abstract class NftContract extends DriverContract<FilterResource> {
                         .collect(Collectors.toCollection(TreeSet::new)));
     }
 
-    static FilterResource.AllowedPair pair(String source, String destination) {
-        return new FilterResource.AllowedPair(Cidr.parse(source), Cidr.parse(destination));
+    static FilterResource.AllowedCidrPair pair(String source, String destination) {
+        return new FilterResource.AllowedCidrPair(Cidr.parse(source), Cidr.parse(destination));
     }
 
     @Override

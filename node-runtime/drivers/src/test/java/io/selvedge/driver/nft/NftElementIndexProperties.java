@@ -60,7 +60,7 @@ class NftElementIndexProperties {
         for (var pair : planned) {
             var single =
                     new NftFilterElement(
-                            PacketFilterSet.LAN,
+                            PacketFilterPrefixSet.LAN,
                             FilterElementCidrs.of(pair.tuple().sides().getFirst()));
             for (var element : List.of(pair, single)) {
                 assertThat(NftFilterElement.decode(element.set(), false, element.encode()))
@@ -92,7 +92,7 @@ class NftElementIndexProperties {
         return Combinators.combine(prefix, prefix)
                 .as((source, destination) ->
                         new NftFilterElement(
-                                PacketFilterSet.ALLOWED_PAIRS,
+                                PacketFilterPrefixSet.ALLOWED_PAIRS,
                                 FilterElementCidrs.of(source, destination)))
                 .set()
                 .ofMaxSize(12);

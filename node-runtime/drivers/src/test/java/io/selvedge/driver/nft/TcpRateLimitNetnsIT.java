@@ -69,7 +69,8 @@ class TcpRateLimitNetnsIT {
                         new FilterResource.FabricCidr(Cidr.parse(fabric + 0 + length)));
         peers.exec("ping -c 1 -w 10 " + fabric + CLOUD);
         cloudNode.exec(
-                "nft -f -", FilterTable.of(NftContract.SKELETON, elements.toList()).script());
+                "nft -f -",
+                FilterTableBuilder.of(NftContract.SKELETON, elements.toList()).script());
     }
 
     @AfterEach

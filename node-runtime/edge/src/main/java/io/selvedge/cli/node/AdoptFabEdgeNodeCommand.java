@@ -43,7 +43,7 @@ final class AdoptFabEdgeNodeCommand implements Callable<Integer> {
 
     @Mixin private DryRunOption dryRun = new DryRunOption();
     @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private StoppedNodeOptions node = new StoppedNodeOptions();
+    @Mixin private RequireStoppedAgentOptions node = new RequireStoppedAgentOptions();
 
     @Override
     public Integer call() throws IOException {

@@ -11,7 +11,7 @@ import io.selvedge.join.Invitation;
 import io.selvedge.join.InvitationJoin;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinServerInfo;
-import io.selvedge.join.TokenJoin;
+import io.selvedge.join.ServiceAccountTokenJoin;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Role;
 import io.selvedge.node.settings.NodeIdentity;
@@ -109,7 +109,9 @@ public final class JoinCommand implements Callable<Integer> {
                         Files.exists(directory) ? existingGrant(joining) : joining.join());
                 joining.complete();
             } else {
-                finishSetup(endpoint, new TokenJoin(endpoint, tokenFile, directory).join());
+                finishSetup(
+                        endpoint,
+                        new ServiceAccountTokenJoin(endpoint, tokenFile, directory).join());
             }
             return ExitCode.DONE.code();
         } catch (JoinRejectedException rejected) {

@@ -43,7 +43,7 @@ import picocli.CommandLine.Spec;
 final class NodeUninstallCommand implements Callable<Integer> {
     @Mixin private DryRunOption dryRun = new DryRunOption();
     @Spec private CommandSpec spec = CommandSpec.create();
-    @Mixin private StoppedNodeOptions node = new StoppedNodeOptions();
+    @Mixin private RequireStoppedAgentOptions node = new RequireStoppedAgentOptions();
 
     @Option(
             names = "--purge",

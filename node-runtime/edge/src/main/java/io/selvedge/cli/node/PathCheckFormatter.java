@@ -5,9 +5,9 @@ package io.selvedge.cli.node;
 import static io.selvedge.model.EnumNames.lower;
 
 import io.selvedge.cli.support.TextTable;
+import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
-import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.node.diagnostics.ExplainReply;
 import io.selvedge.node.diagnostics.PathExplanation;
 import java.util.List;
@@ -73,12 +73,12 @@ final class PathCheckFormatter {
                     text.append("  - addresses are translated: %s\n".formatted(link.message()));
                 }
                 if (link.link() == Requirement.PROBES
-                        && link.state() == State.UNKNOWN
+                        && link.state() == CheckOutcome.UNKNOWN
                         && answer.pending().isEmpty()) {
                     text.append("  - %s\n".formatted(link.message()));
                 }
                 text.append(
-                        link.state() == State.DEGRADED
+                        link.state() == CheckOutcome.DEGRADED
                                 ? "  - the path from %s is degraded at the %s link: %s\n"
                                         .formatted(
                                                 title(direction),

@@ -8,7 +8,7 @@ import io.selvedge.cli.support.NamespaceOption;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Resolve;
-import io.selvedge.node.diagnostics.ResolveReply;
+import io.selvedge.node.diagnostics.DnsResolveReply;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -78,13 +78,13 @@ public final class ResolveCommand implements Callable<Integer> {
                         relative ? name + "." + namespace.name() : name,
                         type,
                         from == null ? null : namespace.qualify(from));
-        var answer = api.query(request, ResolveReply.class);
+        var answer = api.query(request, DnsResolveReply.class);
         output.print(spec.commandLine().getOut(), () -> text(answer), () -> answer);
         boolean failed = answer.records().isEmpty() || answer.podError() != null;
         return (failed ? ExitCode.FAILED : ExitCode.DONE).code();
     }
 
-    private static String text(ResolveReply answer) {
+    private static String text(DnsResolveReply answer) {
         if (answer.podError() != null) {
             return "%s %s, from %s: pods do not reach the node's DNS server\n%s\n"
                     .formatted(answer.name(), answer.type(), answer.from(), answer.podError());

@@ -9,7 +9,7 @@ import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Service;
-import io.selvedge.node.diagnostics.ServiceReply;
+import io.selvedge.node.diagnostics.ServiceEndpointsReply;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -63,7 +63,7 @@ public final class ServiceCommand implements Callable<Integer> {
         var answer =
                 api.query(
                         new Service(service, from == null ? null : namespace.qualify(from)),
-                        ServiceReply.class);
+                        ServiceEndpointsReply.class);
         output.print(spec.commandLine().getOut(), () -> text(answer), () -> answer);
         return (answer.ports().stream().anyMatch(ServiceCommand::lacksEndpoint)
                         ? ExitCode.FAILED
@@ -76,11 +76,11 @@ public final class ServiceCommand implements Callable<Integer> {
      * traffic to a NodePort or external address, because with a Local traffic policy most nodes are
      * expected to have no endpoint for that traffic.
      */
-    private static boolean lacksEndpoint(ServiceReply.PortEndpoints port) {
+    private static boolean lacksEndpoint(ServiceEndpointsReply.PortEndpoints port) {
         return Set.of("refused", "kube-proxy").contains(port.rule()) && !port.external();
     }
 
-    private static String text(ServiceReply answer) {
+    private static String text(ServiceEndpointsReply answer) {
         var source = answer.podSource();
         var version = answer.version();
         var text =

@@ -9,10 +9,10 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
-import io.selvedge.node.status.PolicyState;
+import io.selvedge.node.status.PolicyEnforcementState;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
-import io.selvedge.plan.policy.PodResolver;
+import io.selvedge.plan.policy.PodByAddressResolver;
 import io.selvedge.plan.policy.PolicyPodAttributes;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -27,7 +27,7 @@ record ConnectionEndLocator(
         StatusRegistry statusRegistry,
         ViewAndPlan state,
         NodeNameResolver nodeResolver,
-        PodResolver pods) {
+        PodByAddressResolver pods) {
     /**
      * One end of a connection.
      *
@@ -393,7 +393,9 @@ record ConnectionEndLocator(
                                         : ("%s: check its namespace and name, give its address, or run"
                                                         + " the command on a cloud node, which knows all pods")
                                                 .formatted(
-                                                        mode == PolicyState.Mode.ENFORCING
+                                                        mode
+                                                                        == PolicyEnforcementState
+                                                                                .Mode.ENFORCING
                                                                 ? " on this node"
                                                                 : " ("
                                                                         + mode.description()

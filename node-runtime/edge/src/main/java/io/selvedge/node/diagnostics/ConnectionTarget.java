@@ -3,7 +3,7 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.explain.ConnectivityExplainer;
-import io.selvedge.explain.PodAddressResolver;
+import io.selvedge.explain.CrossClusterAddressResolver;
 import io.selvedge.model.TransportProtocol;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +27,7 @@ public record ConnectionTarget(String server, String port, @Nullable TransportPr
         int colon = text.lastIndexOf(':');
         return colon < 0
                         || ConnectivityExplainer.address(text) != null
-                        || PodAddressResolver.isQualified(text)
+                        || CrossClusterAddressResolver.isQualified(text)
                 ? new ConnectionTarget(text, "", null)
                 : new ConnectionTarget(text.substring(0, colon), "", null)
                         .withPort(text.substring(colon + 1));

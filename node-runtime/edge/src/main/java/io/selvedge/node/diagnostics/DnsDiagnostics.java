@@ -44,14 +44,14 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
      * Resolves a name as a pod in the namespace {@code default} would. An IP address is resolved to
      * its PTR record.
      */
-    ResolveReply resolve(String node, String name, String type) {
+    DnsResolveReply resolve(String node, String name, String type) {
         var running = running();
         var lookup = running.server().explain(searchQuestions(name, type, running.domain()));
         var podError = running.podCheck().get();
         var resolution = await(lookup);
         var records = resolution.sections().answers();
         var endpoints = resolution.endpoints();
-        return new ResolveReply(
+        return new DnsResolveReply(
                 node,
                 resolution.question().name().toString(),
                 DnsType.name(resolution.question().type()),
@@ -117,22 +117,22 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
         }
     }
 
-    private static ResolveReply.Answer record(ResourceRecord record) {
-        return new ResolveReply.Answer(
+    private static DnsResolveReply.Answer record(ResourceRecord record) {
+        return new DnsResolveReply.Answer(
                 record.name().toString(),
                 DnsType.name(record.type()),
                 record.value(),
                 record.ttl());
     }
 
-    private EndpointChoice endpoint(DnsRankedEndpoint listed) {
+    private ServiceEndpointDecision endpoint(DnsRankedEndpoint listed) {
         var verdict =
                 !listed.isPublished()
                         ? "excluded"
                         : listed.verdict() == EndpointSelector.Verdict.CHOSEN
                                 ? "included"
                                 : "fallback";
-        return EndpointChoice.of(
+        return ServiceEndpointDecision.of(
                 view,
                 listed.candidate(),
                 listed.candidate().address(),

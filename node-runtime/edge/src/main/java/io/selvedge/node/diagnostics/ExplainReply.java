@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
-import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.model.NetworkPolicy.Direction;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +34,7 @@ public record ExplainReply(
             String from,
             String to,
             Requirement link,
-            State state,
+            CheckOutcome state,
             String message,
             List<String> records,
             String fix) {}

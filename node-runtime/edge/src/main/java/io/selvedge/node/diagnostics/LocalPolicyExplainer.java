@@ -7,13 +7,13 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.PolicyCheckResult.Outcome;
-import io.selvedge.node.status.PolicyState;
+import io.selvedge.node.status.PolicyEnforcementState;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
 import io.selvedge.plan.policy.EquivalentPortRange;
-import io.selvedge.plan.policy.PodResolver;
+import io.selvedge.plan.policy.PodByAddressResolver;
 import io.selvedge.plan.policy.PolicyConnection;
 import io.selvedge.plan.policy.PolicyConnection.End;
-import io.selvedge.plan.policy.PolicyConnection.EndRelation;
+import io.selvedge.plan.policy.PolicyConnection.ExemptionReason;
 import io.selvedge.plan.policy.PolicyDecision;
 import io.selvedge.plan.policy.PolicyEvaluator;
 import io.selvedge.plan.policy.PolicyInputs;
@@ -35,10 +35,10 @@ final class LocalPolicyExplainer {
     static final IpAddress NODE_DNS = IpAddress.parse("169.254.25.10");
 
     private final ViewAndPlan state;
-    private final PolicyState policyState;
-    private final PodResolver resolver;
+    private final PolicyEnforcementState policyState;
+    private final PodByAddressResolver resolver;
 
-    LocalPolicyExplainer(ViewAndPlan state, PolicyState policyState) {
+    LocalPolicyExplainer(ViewAndPlan state, PolicyEnforcementState policyState) {
         this.state = state;
         this.policyState = policyState;
         var running = new ArrayList<RunningPod>();
@@ -55,7 +55,7 @@ final class LocalPolicyExplainer {
             }
         }
         resolver =
-                PodResolver.of(
+                PodByAddressResolver.of(
                         PolicyInputs.of(
                                 state.plan().self(),
                                 state.view(),
@@ -64,7 +64,7 @@ final class LocalPolicyExplainer {
                                 running));
     }
 
-    PodResolver resolver() {
+    PodByAddressResolver resolver() {
         return resolver;
     }
 
@@ -187,16 +187,16 @@ final class LocalPolicyExplainer {
                 && !PolicyEvaluator.of(snapshot).selecting(pod, Direction.INGRESS).isEmpty();
     }
 
-    private EndRelation relation(PeerRequest.Policy request, @Nullable Subject node) {
+    private ExemptionReason relation(PeerRequest.Policy request, @Nullable Subject node) {
         if (request.client().equals(request.server())) {
-            return EndRelation.SAME_POD;
+            return ExemptionReason.SAME_POD;
         }
         if (node == null || !isNodeAddress(state.view(), node, request.peer())) {
-            return EndRelation.NONE;
+            return ExemptionReason.NONE;
         }
         return request.direction() == Direction.EGRESS
-                ? EndRelation.TO_OWN_NODE
-                : EndRelation.FROM_OWN_NODE;
+                ? ExemptionReason.TO_OWN_NODE
+                : ExemptionReason.FROM_OWN_NODE;
     }
 
     private static boolean isNodeAddress(View view, Subject node, IpAddress address) {

@@ -7,10 +7,10 @@ import static io.selvedge.node.diagnostics.DiagnosticsService.isCloud;
 import static io.selvedge.node.diagnostics.DiagnosticsService.name;
 
 import io.selvedge.explain.ConnectivityExplainer;
+import io.selvedge.explain.ConnectivityExplainerInputs;
+import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
-import io.selvedge.explain.ConnectivityExplanation.State;
-import io.selvedge.explain.ConnectivitySnapshot;
 import io.selvedge.explain.DeniedTrafficExplainer;
 import io.selvedge.explain.RemoteClusterTarget;
 import io.selvedge.explain.RemoteConnectivityExplainer;
@@ -142,7 +142,7 @@ record NodePairDiagnostics(
         var links = new ArrayList<>(outbound.links());
         var returning = new ArrayList<CheckResult>();
         if (outbound.problem() == null
-                && links.stream().noneMatch(link -> link.state() == State.FAILED)) {
+                && links.stream().noneMatch(link -> link.state() == CheckOutcome.FAILED)) {
             // The policies of a remote client may drop pings, but never those to its node's probe
             // pod.
             var pinged =
@@ -161,10 +161,14 @@ record NodePairDiagnostics(
                                     port,
                                     deadline);
             links.add(echo);
-            if (echo.state() == State.OK) {
+            if (echo.state() == CheckOutcome.OK) {
                 returning.add(
                         new CheckResult(
-                                Requirement.PROBES, State.OK, "the reply arrived", List.of(), ""));
+                                Requirement.PROBES,
+                                CheckOutcome.OK,
+                                "the reply arrived",
+                                List.of(),
+                                ""));
             }
         }
         var directions =
@@ -195,7 +199,7 @@ record NodePairDiagnostics(
                             + " only accepts this query from cloud nodes: run the command on a cloud node");
         }
         var records = RemoteConnectivityExplainer.checkRecords(state.view(), node, target);
-        if (records.getLast().state() == State.FAILED) {
+        if (records.getLast().state() == CheckOutcome.FAILED) {
             return new PathExplanation(name, target.name(), records, null);
         }
         Function<String, PathExplanation> noResponse =
@@ -219,7 +223,7 @@ record NodePairDiagnostics(
         if (address == null) {
             return new CheckResult(
                     Requirement.PROBES,
-                    State.UNKNOWN,
+                    CheckOutcome.UNKNOWN,
                     "no ping was sent between the pods",
                     List.of(),
                     "to test the whole path, name a node with pods and the address of a remote pod");
@@ -230,17 +234,21 @@ record NodePairDiagnostics(
         if (answered.isEmpty()) {
             return new CheckResult(
                     Requirement.PROBES,
-                    State.UNKNOWN,
+                    CheckOutcome.UNKNOWN,
                     "the ping to %s has no result yet".formatted(address),
                     List.of(),
                     "");
         }
         return answered.get()
                 ? new CheckResult(
-                        Requirement.PROBES, State.OK, address + " answers pings", List.of(), "")
+                        Requirement.PROBES,
+                        CheckOutcome.OK,
+                        address + " answers pings",
+                        List.of(),
+                        "")
                 : new CheckResult(
                         Requirement.PROBES,
-                        State.FAILED,
+                        CheckOutcome.FAILED,
                         "%s does not answer pings, although there is a route to cluster %s"
                                 .formatted(address, target.cluster()),
                         List.of(),
@@ -274,17 +282,25 @@ record NodePairDiagnostics(
         var tested = "port %s of %s".formatted(port, address);
         if (result == null) {
             return new CheckResult(
-                    Requirement.PROBES, State.UNKNOWN, tested + " was not tested", List.of(), "");
+                    Requirement.PROBES,
+                    CheckOutcome.UNKNOWN,
+                    tested + " was not tested",
+                    List.of(),
+                    "");
         }
         var sources = grant(state, node).podCidrs();
         return switch (result) {
             case ANSWERED ->
                     new CheckResult(
-                            Requirement.PROBES, State.OK, tested + " answers", List.of(), "");
+                            Requirement.PROBES,
+                            CheckOutcome.OK,
+                            tested + " answers",
+                            List.of(),
+                            "");
             case REFUSED ->
                     new CheckResult(
                             Requirement.PROBES,
-                            State.FAILED,
+                            CheckOutcome.FAILED,
                             tested + " refuses connections",
                             List.of(),
                             "check that the pod listens on that port");
@@ -292,7 +308,7 @@ record NodePairDiagnostics(
             case NO_REPLY ->
                     new CheckResult(
                             Requirement.PROBES,
-                            tcp ? State.FAILED : State.UNKNOWN,
+                            tcp ? CheckOutcome.FAILED : CheckOutcome.UNKNOWN,
                             "%s does not answer a test from the pod network of %s, although there is a route to cluster %s"
                                     .formatted(tested, name(state, node), cluster),
                             List.of(),
@@ -404,7 +420,7 @@ record NodePairDiagnostics(
 
     PathExplanation explainLocally(ViewAndPlan state, String to) {
         var now =
-                new ConnectivitySnapshot(
+                new ConnectivityExplainerInputs(
                         state.view(),
                         state.plan(),
                         statusRegistry.paths().peers(),

@@ -24,26 +24,30 @@ record NodeQueryRouter(
      * Returns the endpoints that the local node, or the node of {@code from}, selects for a
      * Service.
      */
-    ServiceReply service(ViewAndPlan state, String text, @Nullable String from) {
+    ServiceEndpointsReply service(ViewAndPlan state, String text, @Nullable String from) {
         var request =
                 new Endpoints(ServiceDiagnostics.findService(statusRegistry.serviceState(), text));
         return queryNode(
-                state, from, request, ServiceReply.class, () -> serviceLocally(state, request));
+                state,
+                from,
+                request,
+                ServiceEndpointsReply.class,
+                () -> serviceLocally(state, request));
     }
 
-    ServiceReply serviceLocally(ViewAndPlan state, Endpoints request) {
+    ServiceEndpointsReply serviceLocally(ViewAndPlan state, Endpoints request) {
         return ServiceDiagnostics.local(
                 statusRegistry, state.view(), name(state, state.plan().self()), request.service());
     }
 
     /** Resolves a name on the local node, or on the node of {@code from}. */
-    ResolveReply resolve(ViewAndPlan state, Lookup request, @Nullable String from) {
+    DnsResolveReply resolve(ViewAndPlan state, Lookup request, @Nullable String from) {
         var _ = DnsDiagnostics.searchQuestions(request.name(), request.type(), DomainName.ROOT);
         return queryNode(
-                state, from, request, ResolveReply.class, () -> resolveLocally(state, request));
+                state, from, request, DnsResolveReply.class, () -> resolveLocally(state, request));
     }
 
-    ResolveReply resolveLocally(ViewAndPlan state, Lookup request) {
+    DnsResolveReply resolveLocally(ViewAndPlan state, Lookup request) {
         return new DnsDiagnostics(statusRegistry, state.view())
                 .resolve(name(state, state.plan().self()), request.name(), request.type());
     }

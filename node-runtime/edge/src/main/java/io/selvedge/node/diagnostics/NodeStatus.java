@@ -8,7 +8,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.PolicyLatencyTracker;
-import io.selvedge.node.status.UplinkState;
+import io.selvedge.node.status.UplinkInterfaceState;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
@@ -108,7 +108,7 @@ public record NodeStatus(
      */
     public record Uplink(
             String device,
-            UplinkState.Status state,
+            UplinkInterfaceState.Status state,
             @Nullable IpAddress address,
             @Nullable Long budgetBytes,
             @Nullable Long usedBytes,

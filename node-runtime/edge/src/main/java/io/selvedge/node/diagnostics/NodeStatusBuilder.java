@@ -15,7 +15,7 @@ import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.UplinkState;
+import io.selvedge.node.status.UplinkInterfaceState;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
@@ -161,7 +161,7 @@ public final class NodeStatusBuilder {
                 names.apply(state.view().connectorsOf(self)));
     }
 
-    private static NodeStatus.Uplink uplink(UplinkState state) {
+    private static NodeStatus.Uplink uplink(UplinkInterfaceState state) {
         var budget = state.budget();
         var usage = state.usage();
         return new NodeStatus.Uplink(

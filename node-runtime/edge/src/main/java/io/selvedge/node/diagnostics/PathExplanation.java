@@ -3,9 +3,9 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.explain.ConnectivityExplanation;
+import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
-import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.diagnostics.ExplainReply.FailedCheck;
 import java.util.List;
@@ -86,7 +86,7 @@ public record PathExplanation(
                 link.link() == Requirement.PROBES
                         ? new CheckResult(
                                 Requirement.PROBES,
-                                State.FAILED,
+                                CheckOutcome.FAILED,
                                 ("the pod %s does not answer pings, although its"
                                                 + " node %s does: the problem is in that pod")
                                         .formatted(pod, to),
@@ -103,10 +103,10 @@ public record PathExplanation(
      */
     PathExplanation unconfirmed() {
         return mapLinks(link ->
-                link.link() == Requirement.PROBES && link.state() == State.OK
+                link.link() == Requirement.PROBES && link.state() == CheckOutcome.OK
                         ? new CheckResult(
                                 Requirement.PROBES,
-                                State.UNKNOWN,
+                                CheckOutcome.UNKNOWN,
                                 "waiting for an echo reply; previous result: " + link.message(),
                                 link.records(),
                                 "")
@@ -149,6 +149,6 @@ public record PathExplanation(
     }
 
     private static boolean isBroken(CheckResult reached) {
-        return reached.state() == State.FAILED;
+        return reached.state() == CheckOutcome.FAILED;
     }
 }

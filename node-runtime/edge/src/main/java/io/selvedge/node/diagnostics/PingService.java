@@ -10,8 +10,8 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.node.diagnostics.PeerRequest.Echo;
 import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
-import io.selvedge.paths.PathEstimator;
 import io.selvedge.paths.PathQuality;
+import io.selvedge.paths.PathRttLossEstimator;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -43,10 +43,10 @@ final class PingService {
      * The running connectivity checks. Identical concurrent requests share one check, because a
      * node only handles a few queries at a time.
      */
-    private final Map<CheckKey, CompletableFuture<Optional<Boolean>>> runningChecks =
+    private final Map<ReachabilityCheckKey, CompletableFuture<Optional<Boolean>>> runningChecks =
             new HashMap<>();
 
-    private record CheckKey(Subject from, IpAddress target) {}
+    private record ReachabilityCheckKey(Subject from, IpAddress target) {}
 
     /** The reply to an {@link Echo}. A negative time means a lost request. */
     record EchoReply(List<Double> milliseconds) {}
@@ -107,7 +107,7 @@ final class PingService {
         Executor executor = work -> Thread.ofVirtual().name("look").start(work);
         return runningChecks
                 .computeIfAbsent(
-                        new CheckKey(from, target),
+                        new ReachabilityCheckKey(from, target),
                         _ ->
                                 CompletableFuture.supplyAsync(
                                         () -> runCheck(state, from, target), executor))
@@ -203,7 +203,7 @@ final class PingService {
         int timeout =
                 (int)
                         Math.min(
-                                PathEstimator.MAX_MILLIS,
+                                PathRttLossEstimator.MAX_MILLIS,
                                 PORT_TIMEOUT_MILLIS + path.exchangeMillis());
         try {
             return new PortTestReply(

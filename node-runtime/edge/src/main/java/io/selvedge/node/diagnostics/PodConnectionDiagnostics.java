@@ -7,8 +7,8 @@ import static io.selvedge.node.diagnostics.DiagnosticsService.isCloud;
 import static io.selvedge.node.diagnostics.DiagnosticsService.name;
 
 import io.selvedge.explain.ConnectivityExplainer;
+import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
-import io.selvedge.explain.ConnectivityExplanation.State;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
@@ -120,7 +120,7 @@ record PodConnectionDiagnostics(
         }
         var server = locator.locate(target.server());
         boolean sameFamily =
-                !new PolicyCheckedConnection(client, server, null, "").addresses().isEmpty();
+                !new ConnectionPolicyQuery(client, server, null, "").addresses().isEmpty();
         if (allPorts && !named && (!sameFamily || (client.pod() == null && server.pod() == null))) {
             return pairs.explain(state, from, to, null, deadline);
         }
@@ -192,16 +192,16 @@ record PodConnectionDiagnostics(
             LocatedEnd client,
             LocatedEnd server,
             @Nullable EquivalentPortRange port,
-            @Nullable PolicyCheckedConnection nodePort) {
+            @Nullable ConnectionPolicyQuery nodePort) {
         var queries = new ArrayList<ConnectionEndQuery>();
         for (var direction : List.of(Direction.EGRESS, Direction.INGRESS)) {
             var own = direction == Direction.EGRESS ? client : server;
             if (own.pod() != null) {
                 var flow =
                         direction == Direction.EGRESS
-                                ? PolicyCheckedConnection.egress(
+                                ? ConnectionPolicyQuery.egress(
                                         locator, client, server, port, nodePort)
-                                : PolicyCheckedConnection.ingress(
+                                : ConnectionPolicyQuery.ingress(
                                         locator, client, server, port, nodePort);
                 var addresses = flow.addresses();
                 var request =
@@ -223,7 +223,7 @@ record PodConnectionDiagnostics(
                 client,
                 sender,
                 server,
-                new PolicyCheckedConnection(sender, server, port, "").addresses(),
+                new ConnectionPolicyQuery(sender, server, port, "").addresses(),
                 port,
                 queries);
     }
@@ -268,7 +268,7 @@ record PodConnectionDiagnostics(
                                 policy.client(),
                                 policy.server(),
                                 Requirement.POLICY,
-                                State.FAILED,
+                                CheckOutcome.FAILED,
                                 check.message(),
                                 List.of(),
                                 check.fix());

@@ -3,7 +3,7 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.explain.ConnectivityExplainer;
-import io.selvedge.explain.PodAddressResolver;
+import io.selvedge.explain.CrossClusterAddressResolver;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.Subject;
@@ -78,7 +78,7 @@ record PodDirectory(StatusRegistry statusRegistry, ViewAndPlan state) {
                                             serviceNamed(name), DEFAULT_NAMESPACE + name));
             // The option --namespace is also applied to the names of nodes, as is "node/".
             default ->
-                    PodAddressResolver.isQualified(name)
+                    CrossClusterAddressResolver.isQualified(name)
                             ? complete(name)
                             : isNode(name) || isClusterMember(name) ? name : text;
         };
@@ -86,7 +86,7 @@ record PodDirectory(StatusRegistry statusRegistry, ViewAndPlan state) {
 
     private @Nullable IpAddress localAddress(String text) {
         try {
-            return PodAddressResolver.resolve(state.view(), text);
+            return CrossClusterAddressResolver.resolve(state.view(), text);
         } catch (IllegalArgumentException unclear) {
             throw new QueryException(400, String.valueOf(unclear.getMessage()));
         }

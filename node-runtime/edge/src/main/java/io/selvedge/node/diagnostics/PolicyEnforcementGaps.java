@@ -7,7 +7,7 @@ import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.Problem;
-import io.selvedge.node.status.PolicyState;
+import io.selvedge.node.status.PolicyEnforcementState;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
@@ -53,10 +53,10 @@ public final class PolicyEnforcementGaps {
                         .collect(Collectors.toSet());
         for (var mode :
                 List.of(
-                        PolicyState.Mode.WAITING,
-                        PolicyState.Mode.CLOSED,
-                        PolicyState.Mode.DISABLED,
-                        PolicyState.Mode.FAILED)) {
+                        PolicyEnforcementState.Mode.WAITING,
+                        PolicyEnforcementState.Mode.CLOSED,
+                        PolicyEnforcementState.Mode.DISABLED,
+                        PolicyEnforcementState.Mode.FAILED)) {
             var names =
                     nodes.stream()
                             .filter(node ->
@@ -70,7 +70,7 @@ public final class PolicyEnforcementGaps {
                             .toList();
             if (!names.isEmpty()) {
                 var reason =
-                        mode == PolicyState.Mode.FAILED
+                        mode == PolicyEnforcementState.Mode.FAILED
                                 ? Problem.error(
                                         "the rules could not be applied, and earlier rules may be in effect",
                                         "fix the error that the node reports")

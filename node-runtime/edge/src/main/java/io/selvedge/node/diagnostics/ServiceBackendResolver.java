@@ -32,7 +32,7 @@ record ServiceBackendResolver(
         String name,
         EquivalentPortRange port,
         List<Backend> backends,
-        @Nullable PolicyCheckedConnection nodePort) {
+        @Nullable ConnectionPolicyQuery nodePort) {
     record Backend(LocatedEnd server, EquivalentPortRange port) {}
 
     /**
@@ -91,7 +91,7 @@ record ServiceBackendResolver(
             return null;
         }
         var entry =
-                new PolicyCheckedConnection(
+                new ConnectionPolicyQuery(
                         client,
                         new LocatedEnd(server.name(), node, null, server.addresses()),
                         new EquivalentPortRange(protocol, number, number),
@@ -146,7 +146,7 @@ record ServiceBackendResolver(
             ServiceSpec service,
             ServiceSpec.Port port,
             ConnectionTarget target,
-            @Nullable PolicyCheckedConnection nodePort) {
+            @Nullable ConnectionPolicyQuery nodePort) {
         var state = locator.state();
         var protocol = TransportProtocol.valueOf(port.protocol());
         var clusterIp = ConnectivityExplainer.address(target.server());

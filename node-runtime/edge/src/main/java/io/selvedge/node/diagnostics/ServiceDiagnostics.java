@@ -15,7 +15,7 @@ import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.service.DampedPeerState;
 import io.selvedge.plan.service.EndpointCandidate;
 import io.selvedge.plan.service.EndpointSelector;
-import io.selvedge.plan.service.EndpointSelector.Evaluation;
+import io.selvedge.plan.service.EndpointSelector.EvaluatedEndpoint;
 import io.selvedge.plan.service.PodDnsAddresses;
 import io.selvedge.plan.service.ServiceFrontend;
 import io.selvedge.plan.service.ServiceFrontendPlanner;
@@ -63,7 +63,7 @@ final class ServiceDiagnostics {
      *
      * @throws QueryException if the name is unknown or ambiguous; the message suggests alternatives
      */
-    static String findService(StatusRegistry.ServiceState state, String text) {
+    static String findService(StatusRegistry.ServiceRuleInputs state, String text) {
         var inputs = state.inputs();
         var ids = new TreeSet<>(state.services().names().toList());
         ids.addAll(
@@ -103,7 +103,7 @@ final class ServiceDiagnostics {
                                         : "; " + DidYouMean.question(similar)));
     }
 
-    static ServiceReply local(
+    static ServiceEndpointsReply local(
             StatusRegistry statusRegistry, View view, String node, String service) {
         var serving = statusRegistry.serviceState();
         var trusted = serving.services().get(service);
@@ -116,7 +116,7 @@ final class ServiceDiagnostics {
         Stream.of(ServiceController.COMPONENT, ServiceController.PROXY_WARNING)
                 .flatMap(code -> Stream.ofNullable(statusRegistry.problems().get(code)))
                 .forEach(problem -> notes.add(problem.toString()));
-        var ports = new ArrayList<ServiceReply.PortEndpoints>();
+        var ports = new ArrayList<ServiceEndpointsReply.PortEndpoints>();
         var inputs = serving.inputs();
         var imported =
                 ServiceImportDiagnostics.of(
@@ -174,7 +174,7 @@ final class ServiceDiagnostics {
         if (imported != null) {
             imported.addTo(ports, notes);
         }
-        return new ServiceReply(
+        return new ServiceEndpointsReply(
                 service,
                 node,
                 trusted == null ? "" : trusted.version().toString(),
@@ -184,7 +184,7 @@ final class ServiceDiagnostics {
     }
 
     /** Describes the selections of a derived Service, with their own limit on the endpoints. */
-    static List<ServiceReply.PortEndpoints> ports(
+    static List<ServiceEndpointsReply.PortEndpoints> ports(
             View view, List<ServicePlanner.FrontendSelection> all) {
         return (all.size() <= PORTS_MAX ? all : representatives(all))
                 .stream().map(new ServiceDiagnostics(view, false)::port).toList();
@@ -281,7 +281,7 @@ final class ServiceDiagnostics {
         }
     }
 
-    private ServiceReply.PortEndpoints port(ServicePlanner.FrontendSelection chosen) {
+    private ServiceEndpointsReply.PortEndpoints port(ServicePlanner.FrontendSelection chosen) {
         var entry = chosen.entry();
         var evaluations = chosen.selector().evaluations();
         var shown = evaluations.subList(0, Math.min(evaluations.size(), Math.max(1, remaining)));
@@ -311,7 +311,7 @@ final class ServiceDiagnostics {
                 ServicePlanner.isLeftToNetwork(chosen)
                         ? "untranslated"
                         : hasKubeProxy ? "kube-proxy" : "refused";
-        return new ServiceReply.PortEndpoints(
+        return new ServiceEndpointsReply.PortEndpoints(
                 external ? at + " from outside" : at,
                 external,
                 none ? otherwise : kebab(chosen.selector().rule()),
@@ -319,9 +319,10 @@ final class ServiceDiagnostics {
                 shown.stream().map(each -> endpoint(each, chosen.port(), none)).toList());
     }
 
-    private EndpointChoice endpoint(Evaluation evaluation, ServiceSpec.Port port, boolean none) {
+    private ServiceEndpointDecision endpoint(
+            EvaluatedEndpoint evaluation, ServiceSpec.Port port, boolean none) {
         var candidate = evaluation.candidate();
-        return EndpointChoice.of(
+        return ServiceEndpointDecision.of(
                 view,
                 candidate,
                 new ServiceFrontend.Backend(candidate.address(), candidate.pod().target(port)),
@@ -333,7 +334,7 @@ final class ServiceDiagnostics {
                 since(evaluation));
     }
 
-    private static String reason(Evaluation evaluation) {
+    private static String reason(EvaluatedEndpoint evaluation) {
         var exporter = evaluation.candidate().exporter();
         if (exporter != null && exporter.isRemote()) {
             return remoteReason(evaluation.verdict(), exporter);
@@ -418,7 +419,7 @@ final class ServiceDiagnostics {
      * reason. Returns null if the reason comes from the Kubernetes API, whose change times are only
      * in the audit log.
      */
-    private static @Nullable Instant since(Evaluation evaluation) {
+    private static @Nullable Instant since(EvaluatedEndpoint evaluation) {
         var claim = evaluation.candidate().claim();
         boolean ofLink =
                 switch (evaluation.verdict()) {

@@ -110,7 +110,7 @@ record ServiceImportDiagnostics(
     }
 
     /** Adds the selection for each name, and the state and conflicts of the exporters. */
-    void addTo(List<ServiceReply.PortEndpoints> ports, List<String> notes) {
+    void addTo(List<ServiceEndpointsReply.PortEndpoints> ports, List<String> notes) {
         addExporters(notes);
         if (global != null) {
             var service = global.service();
@@ -137,7 +137,7 @@ record ServiceImportDiagnostics(
 
     private void addClusterSet(
             ClusterSetServicePlanner planner,
-            List<ServiceReply.PortEndpoints> ports,
+            List<ServiceEndpointsReply.PortEndpoints> ports,
             List<String> notes) {
         var service = planner.service();
         var name = "%s.%s.svc.clusterset.local".formatted(service.name(), service.namespace());
@@ -159,13 +159,13 @@ record ServiceImportDiagnostics(
 
     /** Adds the ports of a derived Service, and returns whether it has any on this node. */
     private boolean addDerived(
-            String name, String derived, List<ServiceReply.PortEndpoints> ports) {
+            String name, String derived, List<ServiceEndpointsReply.PortEndpoints> ports) {
         var planner = table.planner(derived);
         var described =
                 ServiceDiagnostics.ports(view, planner == null ? List.of() : planner.selections());
         for (var each : described) {
             ports.add(
-                    new ServiceReply.PortEndpoints(
+                    new ServiceEndpointsReply.PortEndpoints(
                             name + " at " + each.at(),
                             each.external(),
                             each.rule(),
@@ -196,16 +196,16 @@ record ServiceImportDiagnostics(
     }
 
     /** Describes the endpoints of a name for which this node has no service rules. */
-    private ServiceReply.PortEndpoints dnsName(
+    private ServiceEndpointsReply.PortEndpoints dnsName(
             String name, String rule, List<DnsRankedEndpoint> all) {
-        var endpoints = new ArrayList<EndpointChoice>();
+        var endpoints = new ArrayList<ServiceEndpointDecision>();
         for (var each : all.subList(0, Math.min(all.size(), ENDPOINTS_MAX))) {
             var verdict =
                     !each.isWorking()
                             ? each.verdict()
                             : each.isPublished() ? Verdict.CHOSEN : Verdict.NOT_NEAREST;
             endpoints.add(
-                    EndpointChoice.of(
+                    ServiceEndpointDecision.of(
                             view,
                             each.candidate(),
                             each.candidate().address(),
@@ -213,7 +213,7 @@ record ServiceImportDiagnostics(
                             DnsDiagnostics.reason(each),
                             null));
         }
-        return new ServiceReply.PortEndpoints(
+        return new ServiceEndpointsReply.PortEndpoints(
                 name,
                 false,
                 all.stream().anyMatch(DnsRankedEndpoint::isWorking) ? rule : "refused",

@@ -12,7 +12,7 @@ import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.service.DnsFallbackPlan;
 import io.selvedge.plan.service.PodDnsAddresses;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
-import io.selvedge.socket.LoggingScheduler;
+import io.selvedge.socket.ExceptionLoggingScheduler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.DatagramChannel;
@@ -57,7 +57,7 @@ public final class DnsFallbackController implements AutoCloseable {
     private final StatusRegistry statusRegistry;
     private final Consumer<String> audit;
     private final ScheduledThreadPoolExecutor worker =
-            new LoggingScheduler(Thread.ofVirtual().name("dns-fallback").factory());
+            new ExceptionLoggingScheduler(Thread.ofVirtual().name("dns-fallback").factory());
     private final AtomicBoolean checkScheduled = new AtomicBoolean();
 
     /** The value of {@link System#nanoTime} when the local server first ran. */

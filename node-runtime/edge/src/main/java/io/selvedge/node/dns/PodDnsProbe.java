@@ -7,7 +7,7 @@ import io.selvedge.dns.resolve.DnsProbeMessage;
 import io.selvedge.dns.server.ResolvConfReader;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ip.ProbePodNamespace;
-import io.selvedge.driver.nft.DropExplainer;
+import io.selvedge.driver.nft.FirewallDropExplainer;
 import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.driver.nft.NftCommand;
 import io.selvedge.driver.nft.NftPacketTracer;
@@ -175,14 +175,14 @@ record PodDnsProbe(CommandRunner host, ProbePodNamespace pod) {
             var drop = result.dropped();
             var prefix = failure.summary() + (inbound ? ": the queries" : ": the responses");
             if (drop != null) {
-                return DropExplainer.dropped(
+                return FirewallDropExplainer.dropped(
                         prefix, drop, drop.isManaged() ? "" : "run: " + fix(drop, target, inbound));
             }
             if (result.seen()
                     && !result.left()
                     && LegacyIptables.mayDrop(host, target.to().isV6())) {
                 var chain = inbound ? "INPUT" : "OUTPUT";
-                return DropExplainer.dropped(
+                return FirewallDropExplainer.dropped(
                         prefix,
                         "iptables-legacy, most likely in chain " + chain,
                         "run: " + iptables("-legacy", chain, target, inbound));

@@ -4,7 +4,7 @@ package io.selvedge.node.health;
 
 import io.selvedge.driver.icmp.EchoRequestFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
-import io.selvedge.driver.nft.NftQuotaAlarm;
+import io.selvedge.driver.nft.NftQuotaTrafficAlarm;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
@@ -187,7 +187,7 @@ final class CloudToEdgePathCheck implements HostCheck {
         if (!running.isEmpty()) {
             var pods = Objects.requireNonNull(byFabricAddress.get(running.getFirst()));
             lastResponders.put(hop, pods);
-            var format = EchoRequestFormat.of(hop.source(), NftQuotaAlarm.AGENT_PROBE_BYTES);
+            var format = EchoRequestFormat.of(hop.source(), NftQuotaTrafficAlarm.AGENT_PROBE_BYTES);
             var patient = new IcmpPinger.PingSeries(format, List.of(pods.gateway()), 10, 50, 3_500);
             if (pinger.send(patient).stream().anyMatch(IcmpPinger.EchoResult::isAnswered)) {
                 return null; // The link is too slow for the short timeout, or has loss.
@@ -204,7 +204,7 @@ final class CloudToEdgePathCheck implements HostCheck {
     /** Returns the addresses that respond to one of at most {@code attempts} pings. */
     private SortedSet<IpAddress> ping(IpAddress from, Collection<IpAddress> to, int attempts)
             throws IOException {
-        var format = EchoRequestFormat.of(from, NftQuotaAlarm.AGENT_PROBE_BYTES);
+        var format = EchoRequestFormat.of(from, NftQuotaTrafficAlarm.AGENT_PROBE_BYTES);
         return pinger.responders(format, to, attempts, attempts == 1 ? 1_000 : 500);
     }
 }

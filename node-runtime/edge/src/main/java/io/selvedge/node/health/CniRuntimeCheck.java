@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
-import static io.selvedge.driver.pods.RuntimeNetworkStatus.isSame;
-import static io.selvedge.driver.pods.RuntimeNetworkStatus.under;
+import static io.selvedge.driver.pods.RuntimeCniStatus.isSame;
+import static io.selvedge.driver.pods.RuntimeCniStatus.under;
 
 import io.selvedge.driver.cni.CniDriver;
-import io.selvedge.driver.pods.RuntimeNetworkStatus;
+import io.selvedge.driver.pods.RuntimeCniStatus;
 import io.selvedge.model.Problem;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.plan.Plan;
@@ -44,7 +44,7 @@ record CniRuntimeCheck(NodeSettings settings, List<Path> runtimes) implements Ho
         var runtime =
                 plan.cni().isEmpty() || !Files.exists(conflist)
                         ? null
-                        : RuntimeNetworkStatus.read(runtimes);
+                        : RuntimeCniStatus.read(runtimes);
         if (runtime == null) {
             return null;
         }

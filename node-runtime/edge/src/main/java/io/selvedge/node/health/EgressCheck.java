@@ -6,7 +6,7 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.icmp.EchoRequestFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
 import io.selvedge.driver.icmp.SocketPinger;
-import io.selvedge.driver.nft.DropExplainer;
+import io.selvedge.driver.nft.FirewallDropExplainer;
 import io.selvedge.driver.nft.NftHookCounters;
 import io.selvedge.driver.nft.NftHookCounters.PacketSelector;
 import io.selvedge.driver.nft.NftPacketTracer;
@@ -119,13 +119,13 @@ final class EgressCheck implements HostCheck {
 
     @Override
     public @Nullable Problem run(Plan plan) throws IOException {
-        var probe = plan.first(IpResource.ProbePod.class);
+        var probe = plan.first(IpResource.ProbeNetns.class);
         var rules = plan.first(FilterResource.FixedRules.class);
         return probe == null || rules == null ? null : run(probe, rules.protectedCidrs());
     }
 
     /** Checks all destinations, except those in the fabric's own prefixes. */
-    @Nullable Problem run(IpResource.ProbePod probe, Set<Cidr> fabric) throws IOException {
+    @Nullable Problem run(IpResource.ProbeNetns probe, Set<Cidr> fabric) throws IOException {
         long revision = firewall.getAsLong();
         var targets = targets(probe, fabric);
         var queries = new ArrayList<String>();
@@ -133,7 +133,7 @@ final class EgressCheck implements HostCheck {
             queries.add("ip route get " + target.address());
             queries.add(target.outbound().routeGet(probe.bridge()));
         }
-        var routes = RouteLookup.of(host, queries).iterator();
+        var routes = RouteLookupResult.of(host, queries).iterator();
         var devices = new LinkedHashMap<Target, String>();
         for (var target : targets) {
             var ofHost = routes.next().device();
@@ -159,7 +159,7 @@ final class EgressCheck implements HostCheck {
         return fault;
     }
 
-    private List<Target> targets(IpResource.ProbePod probe, Set<Cidr> fabric) throws IOException {
+    private List<Target> targets(IpResource.ProbeNetns probe, Set<Cidr> fabric) throws IOException {
         var families = new TreeMap<Boolean, Cidr>();
         probe.podCidrs().forEach(cidr -> families.putIfAbsent(cidr.isV6(), cidr));
         var targets = new ArrayList<Target>();
@@ -203,7 +203,7 @@ final class EgressCheck implements HostCheck {
         var queries = new ArrayList<String>();
         devices.forEach(
                 (target, device) -> queries.add(target.outbound().reversed().routeGet(device)));
-        var routes = RouteLookup.of(host, queries).iterator();
+        var routes = RouteLookupResult.of(host, queries).iterator();
         for (var each : devices.entrySet()) {
             var route = routes.next();
             if (route.device() == null) {
@@ -297,7 +297,7 @@ final class EgressCheck implements HostCheck {
                         .dropped();
         boolean traced = drop != null && !drop.table().equals(NftTableName.EGRESS_CHECK.fullName());
         var explained =
-                new DropExplainer(host)
+                new FirewallDropExplainer(host)
                         .explain(
                                 packets, traced ? drop : null, pods, Cidr.of(pods.base(), 0), true);
         return explained != null

@@ -35,7 +35,7 @@ import io.selvedge.paths.liveness.LatencyClassifier;
 import io.selvedge.paths.sa.RetryState;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.service.FlapDamping;
+import io.selvedge.plan.service.PeerHealthFlapDamper;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -159,7 +159,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private final IcmpProber.Listener listener;
     private final HealthProbeHistory history = new HealthProbeHistory();
     private final LatencyClassifier latencies = new LatencyClassifier();
-    private final DiagnosisCache diagnoses = new DiagnosisCache();
+    private final PeerFaultDiagnosisCache diagnoses = new PeerFaultDiagnosisCache();
     private final DiagnosisQueue tasks;
     private final Map<ProberKey, Prober> probers = new HashMap<>();
     private final PathMtuTracker pathMtus;
@@ -190,7 +190,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private Map<IpAddress, IpAddress> connectors = Map.of();
     private @Nullable NodeInput lastConnectorReport;
     private @Nullable NodeInput lastRelayReport;
-    private Map<Subject, FlapDamping.ProbeResult> lastPeerReport = Map.of();
+    private Map<Subject, PeerHealthFlapDamper.ProbeResult> lastPeerReport = Map.of();
 
     private HealthActor(
             ActorContext<Command> context, TimerScheduler<Command> timers, Dependencies deps) {
@@ -472,7 +472,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     }
 
     private void reportPeers(Plan current, Map<String, PeerHealth> healths) {
-        var now = new HashMap<Subject, FlapDamping.ProbeResult>();
+        var now = new HashMap<Subject, PeerHealthFlapDamper.ProbeResult>();
         for (var peer : current.peers().values()) {
             var target = probeTargets.of(current, peer).getFirst().target();
             var reported = Objects.requireNonNull(healths.get(peer.name())).health();
@@ -481,7 +481,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
             boolean worse = immediate != PathHealth.UNKNOWN && immediate.compareTo(reported) < 0;
             now.put(
                     peer.peer(),
-                    new FlapDamping.ProbeResult(
+                    new PeerHealthFlapDamper.ProbeResult(
                             worse ? immediate : reported, latencies.of(target)));
         }
         if (!now.equals(lastPeerReport)) {

@@ -35,7 +35,7 @@ record HealthEvaluator(
         HealthProbeHistory history,
         TcpUdpProbe tcpUdpProbe,
         PathMtuTracker pathMtus,
-        DiagnosisCache diagnoses,
+        PeerFaultDiagnosisCache diagnoses,
         ActiveProblems problems,
         LongSupplier millis) {
     /** The node components that must work for any tunnel to be established. */

@@ -75,7 +75,7 @@ public final class HostChecks {
                         deps.host(), firewall, deps.network(), deps.portConnections()));
         add(
                 "replication",
-                new GossipCheck(deps.host(), status, firewall, MonotonicClock::nowMillis));
+                new GossipFirewallCheck(deps.host(), status, firewall, MonotonicClock::nowMillis));
 
         add("api-server", new ApiServerCheck());
         add("cloud-cni", new CloudCniCheck(deps.host(), deps.network()));

@@ -7,7 +7,7 @@ import io.selvedge.driver.icmp.EchoRequestFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
 import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.driver.ip.ConntrackUsage;
-import io.selvedge.driver.nft.DropExplainer;
+import io.selvedge.driver.nft.FirewallDropExplainer;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.Drop;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
@@ -21,7 +21,7 @@ import io.selvedge.node.paths.IkeProber;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.PeerHealth.FailureStage;
 import io.selvedge.paths.PeerHealth.Fault;
-import io.selvedge.plan.FilterResource.AllowedPair;
+import io.selvedge.plan.FilterResource.AllowedCidrPair;
 import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan;
@@ -69,7 +69,7 @@ final class PathDiagnoser {
 
     /** Sends test packets, and blocks until they have been sent or have timed out. */
     @FunctionalInterface
-    private interface SendTask {
+    private interface TestPacketSender {
         void send() throws IOException;
     }
 
@@ -145,7 +145,7 @@ final class PathDiagnoser {
                             .map(Connection::remotePorts)
                             .orElse(List.of(Connection.IKE_PORT, Connection.NAT_PORT));
             for (var planned : plan.filter().values()) {
-                if (planned.resource() instanceof AllowedPair(var localCidr, var remoteCidr)
+                if (planned.resource() instanceof AllowedCidrPair(var localCidr, var remoteCidr)
                         && localCidr.contains(from)
                         && remoteCidr.contains(to)) {
                     return new PeerDetails(unreachable, localCidr, remoteCidr, ikeAddresses, ports);
@@ -272,7 +272,7 @@ final class PathDiagnoser {
                 .send(new IcmpPinger.PingSeries(format, targets, 4, 250, 250));
     }
 
-    private static void sendAsync(SendTask task) {
+    private static void sendAsync(TestPacketSender task) {
         Thread.ofVirtual()
                 .name("sender")
                 .start(() -> {
@@ -477,7 +477,7 @@ final class PathDiagnoser {
         if (trail.dropped() != null) {
             return new Fault(
                     FailureStage.FIREWALL,
-                    DropExplainer.byRule(packets, trail.dropped(), sender, receiver));
+                    FirewallDropExplainer.byRule(packets, trail.dropped(), sender, receiver));
         }
         var connections =
                 host.call(() -> Optional.ofNullable(ConntrackUsage.read()))
@@ -491,7 +491,8 @@ final class PathDiagnoser {
         }
         var legacy =
                 trail.forwarded()
-                        ? new DropExplainer(host).explain(packets, null, sender, receiver, true)
+                        ? new FirewallDropExplainer(host)
+                                .explain(packets, null, sender, receiver, true)
                         : null;
         if (legacy != null) {
             return new Fault(FailureStage.FIREWALL, legacy);

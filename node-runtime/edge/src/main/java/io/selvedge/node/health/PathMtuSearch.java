@@ -7,8 +7,8 @@ import io.selvedge.driver.icmp.IcmpPinger.EchoResult;
 import io.selvedge.driver.icmp.IcmpPinger.PingSeries;
 import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.model.ClusterSetAdmission;
-import io.selvedge.paths.PathEstimator;
 import io.selvedge.paths.PathQuality;
+import io.selvedge.paths.PathRttLossEstimator;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
 import java.io.IOException;
@@ -93,7 +93,7 @@ final class PathMtuSearch {
                         tos(ends),
                         EchoRequestFormat.USUAL_PAYLOAD_BYTES,
                         false);
-        var estimator = new PathEstimator();
+        var estimator = new PathRttLossEstimator();
         var echoes =
                 new SocketPinger(ends.from().commands())
                         .send(

@@ -3,10 +3,10 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.nft.DropExplainer;
+import io.selvedge.driver.nft.FirewallDropExplainer;
+import io.selvedge.driver.nft.NftDroppedFlowRecorder;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
-import io.selvedge.driver.nft.NftUnforwardedFlows;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.Plan;
@@ -37,7 +37,7 @@ final class PodForwardingCheck implements HostCheck {
     private final CommandRunner host;
     private final LongSupplier firewall;
     private final LongSupplier millis;
-    private final NftUnforwardedFlows stuck;
+    private final NftDroppedFlowRecorder stuck;
     private boolean active;
     private long checkedFirewall;
     private long pausedUntil = Long.MIN_VALUE;
@@ -47,7 +47,7 @@ final class PodForwardingCheck implements HostCheck {
         this.host = host;
         this.firewall = firewall;
         this.millis = millis;
-        this.stuck = new NftUnforwardedFlows(host);
+        this.stuck = new NftDroppedFlowRecorder(host);
     }
 
     @Override
@@ -100,7 +100,7 @@ final class PodForwardingCheck implements HostCheck {
             }
             if (!drop.isManaged()
                     && !POLICY_CHAIN.matcher(drop.table() + " " + drop.chain()).find()) {
-                return DropExplainer.dropped(
+                return FirewallDropExplainer.dropped(
                         "packets between pods and edges, such as from %s to %s,"
                                 .formatted(flow.from(), flow.to()),
                         drop,

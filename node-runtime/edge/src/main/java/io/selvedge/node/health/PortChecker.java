@@ -37,7 +37,7 @@ final class PortChecker {
     record Port(boolean tcp, IpAddress address, int number) {}
 
     /** An operation on a channel, which returns whether the port has responded. */
-    private interface Attempt {
+    private interface ChannelOperation {
         boolean responded() throws IOException;
     }
 
@@ -121,7 +121,7 @@ final class PortChecker {
                                         > 0);
     }
 
-    private void attempt(SelectionKey key, Attempt attempt) {
+    private void attempt(SelectionKey key, ChannelOperation attempt) {
         try {
             if (!attempt.responded()) {
                 return;

@@ -5,7 +5,7 @@ package io.selvedge.node.health;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
-import io.selvedge.plan.IpResource.ProbePod;
+import io.selvedge.plan.IpResource.ProbeNetns;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import java.util.ArrayList;
@@ -88,7 +88,7 @@ final class ProbeTargetCache {
         var byPodAddress = new HashMap<IpAddress, IpAddress>();
         for (var peer : plan.peers().values()) {
             var connection = peer.connection();
-            if (peer.kind() == PeerPlan.Kind.CONNECTOR
+            if (peer.kind() == PeerPlan.PeeringReason.CONNECTOR
                     && connection != null
                     && connection.initiator()
                     && connection.transit() != null
@@ -105,7 +105,7 @@ final class ProbeTargetCache {
     }
 
     private static Stream<IpAddress> ownPods(Plan plan) {
-        return plan.resources(ProbePod.class).stream()
+        return plan.resources(ProbeNetns.class).stream()
                 .flatMap(pod -> pod.podCidrs().stream())
                 .map(cidr -> Objects.requireNonNull(cidr.probeAddress()));
     }

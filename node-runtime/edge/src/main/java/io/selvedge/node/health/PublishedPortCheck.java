@@ -3,7 +3,7 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.nft.DropExplainer;
+import io.selvedge.driver.nft.FirewallDropExplainer;
 import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.driver.nft.NftBlockedPortRecorder;
 import io.selvedge.driver.nft.NftBlockedPortRecorder.PodPort;
@@ -66,7 +66,7 @@ final class PublishedPortCheck implements HostCheck {
 
     @Override
     public @Nullable Problem run(Plan plan) throws IOException {
-        var probe = plan.first(IpResource.ProbePod.class);
+        var probe = plan.first(IpResource.ProbeNetns.class);
         return probe == null ? null : run(probe.bridge());
     }
 
@@ -105,7 +105,7 @@ final class PublishedPortCheck implements HostCheck {
                                 .formatted(v6 ? "ip6tables-legacy" : "iptables-legacy")
                         : chains.getFirst()
                                 .allowCommand(first.pod().asCidr(), Cidr.of(first.pod(), 0));
-        return DropExplainer.dropped(
+        return FirewallDropExplainer.dropped(
                 "connections to a hostPort or NodePort (%s)"
                         .formatted(
                                 listed.stream()

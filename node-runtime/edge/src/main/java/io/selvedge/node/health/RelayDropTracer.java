@@ -3,11 +3,11 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.nft.DropExplainer;
+import io.selvedge.driver.nft.FirewallDropExplainer;
 import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.FlowResult;
-import io.selvedge.driver.nft.NftQuotaAlarm;
+import io.selvedge.driver.nft.NftQuotaTrafficAlarm;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.plan.HostNetworkSettings;
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * Finds the firewall chain of another program that drops the traffic that a connector relays
  * between edges, or between edges and other cloud nodes. The connector's own probes cannot detect
  * these drops, because they are not relayed. The trace starts when the {@link
- * NftQuotaAlarm#UNRELAYED} alarm fires, and runs for as long as the probes are dropped.
+ * NftQuotaTrafficAlarm#UNRELAYED} alarm fires, and runs for as long as the probes are dropped.
  */
 public record RelayDropTracer(CommandRunner host, ActiveProblems problems) implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(RelayDropTracer.class);
@@ -104,13 +104,13 @@ public record RelayDropTracer(CommandRunner host, ActiveProblems problems) imple
 
     private static Problem describe(FlowResult trail, String cause) {
         if (isTunnel(trail.inputDevice()) && isTunnel(trail.device())) {
-            return DropExplainer.dropped(
+            return FirewallDropExplainer.dropped(
                     "packets relayed between edges",
                     cause,
                     "add a rule to that chain that accepts packets from interface %s to %1$s"
                             .formatted(devices(trail)));
         }
-        return DropExplainer.dropped(
+        return FirewallDropExplainer.dropped(
                 "packets between edges and the pods of other cloud nodes",
                 cause,
                 "add rules to that chain that accept all packets from and to the interfaces ipsec*, such as 'iptables -I FORWARD -i ipsec+ -j ACCEPT' and the same with '-o'");

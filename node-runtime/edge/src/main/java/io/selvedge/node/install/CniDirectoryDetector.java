@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.install;
 
-import static io.selvedge.driver.pods.RuntimeNetworkStatus.isSame;
-import static io.selvedge.driver.pods.RuntimeNetworkStatus.under;
+import static io.selvedge.driver.pods.RuntimeCniStatus.isSame;
+import static io.selvedge.driver.pods.RuntimeCniStatus.under;
 
-import io.selvedge.driver.pods.RuntimeNetworkStatus;
+import io.selvedge.driver.pods.RuntimeCniStatus;
 import io.selvedge.node.settings.NodeSettings;
 
 /** Replaces the configured CNI directories with those of the host's container runtime. */
@@ -16,7 +16,7 @@ public final class CniDirectoryDetector {
     public static NodeSettings detect(NodeSettings settings) {
         var runtime =
                 settings.all().getBoolean("cni.detect")
-                        ? RuntimeNetworkStatus.read(settings.services().runtimes())
+                        ? RuntimeCniStatus.read(settings.services().runtimes())
                         : null;
         if (runtime == null || runtime.confDir() == null) {
             return settings;

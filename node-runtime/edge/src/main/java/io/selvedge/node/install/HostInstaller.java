@@ -10,8 +10,8 @@ import io.selvedge.driver.fabedge.FabEdgeMigrator;
 import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.driver.ip.PathRouteDriver;
 import io.selvedge.driver.ip.ProbePodNamespace;
-import io.selvedge.driver.ipsec.CharonDaemon;
 import io.selvedge.driver.ipsec.CharonSettings;
+import io.selvedge.driver.ipsec.CharonSupervisor;
 import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.driver.nft.BootFilterDriver;
 import io.selvedge.driver.nft.BootPacketFilter;
@@ -92,7 +92,7 @@ public final class HostInstaller {
         var host = new CommandRunner(List.of());
         var data = settings.dataDir();
         for (var daemon : CharonSettings.all(data, settings.charon())) {
-            new CharonDaemon(daemon, EspBackend.AUTO).remove();
+            new CharonSupervisor(daemon, EspBackend.AUTO).remove();
         }
         clear(
                 new CniDriver(

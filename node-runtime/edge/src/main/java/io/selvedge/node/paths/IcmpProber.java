@@ -7,8 +7,8 @@ import io.selvedge.driver.icmp.IcmpPinger;
 import io.selvedge.driver.icmp.IcmpPinger.PingSeries;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.HealthProbeHistory;
-import io.selvedge.paths.PathEstimator;
 import io.selvedge.paths.PathQuality;
+import io.selvedge.paths.PathRttLossEstimator;
 import io.selvedge.paths.RemoteClusterProbeKind;
 import java.io.IOException;
 import java.util.HashMap;
@@ -72,7 +72,7 @@ public final class IcmpProber implements Prober {
     private SortedSet<IpAddress> watched = new TreeSet<>();
     private SortedSet<IpAddress> alwaysProbed = new TreeSet<>();
     private final Set<IpAddress> answering = new HashSet<>();
-    private final Map<IpAddress, PathEstimator> estimators = new HashMap<>();
+    private final Map<IpAddress, PathRttLossEstimator> estimators = new HashMap<>();
 
     /** The time of the first lost probe for each address since its last reply. */
     private final Map<IpAddress, Long> lostSince = new HashMap<>();
@@ -339,7 +339,7 @@ public final class IcmpProber implements Prober {
 
     private void answered(IpAddress address, double millis) {
         var before = quality(address);
-        estimators.computeIfAbsent(address, _ -> new PathEstimator()).addSample(millis);
+        estimators.computeIfAbsent(address, _ -> new PathRttLossEstimator()).addSample(millis);
         answering.add(address);
         lostSince.remove(address);
         listener.answered(address, millis);
@@ -361,7 +361,7 @@ public final class IcmpProber implements Prober {
         if (!watched.contains(address)) {
             return;
         }
-        estimators.computeIfAbsent(address, _ -> new PathEstimator()).addTimeout();
+        estimators.computeIfAbsent(address, _ -> new PathRttLossEstimator()).addTimeout();
         lostSince.putIfAbsent(address, probeRate.nowMillis());
         if (!answering.contains(address) || hasConstantRate()) {
             return;

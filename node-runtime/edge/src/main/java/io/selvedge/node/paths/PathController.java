@@ -13,7 +13,7 @@ import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.FlightRecorder;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathDecision;
 import io.selvedge.paths.PeerPath;
@@ -22,7 +22,7 @@ import io.selvedge.paths.RemoteClusterPath;
 import io.selvedge.paths.RemoteClusterPathDecision;
 import io.selvedge.paths.RemoteClusterProbeKind;
 import io.selvedge.paths.RemoteEdgePath;
-import io.selvedge.paths.RemoteEdgeReporter;
+import io.selvedge.paths.RemoteEdgeTunnelReporter;
 import io.selvedge.paths.SaListDebouncer;
 import io.selvedge.paths.StunResult;
 import io.selvedge.paths.liveness.ProbeReplyLog;
@@ -127,7 +127,7 @@ public final class PathController implements AutoCloseable {
     private @Nullable Plan withRemoteEdges;
 
     /** Null until a plan contains a remote edge. */
-    private @Nullable RemoteEdgeReporter remoteEdges;
+    private @Nullable RemoteEdgeTunnelReporter remoteEdges;
 
     private SortedMap<String, PeerPath> paths = new TreeMap<>();
     private @Nullable Collection<? extends HostResource> routes;
@@ -344,13 +344,13 @@ public final class PathController implements AutoCloseable {
     }
 
     /** Adds the paths to remote edges to the status, and publishes those that are direct. */
-    private void addRemoteEdges(Plan current, ObservedPaths observed) {
+    private void addRemoteEdges(Plan current, IkeSaAndRouteSnapshot observed) {
         var planned = current.clusterPaths();
         if (remoteEdges == null) {
             if (planned.edges().isEmpty() && planned.relayedEdges().isEmpty()) {
                 return;
             }
-            remoteEdges = new RemoteEdgeReporter();
+            remoteEdges = new RemoteEdgeTunnelReporter();
         }
         var edges = RemoteEdgePath.of(planned, observed, logic::usesDirectPath);
         var withEdges = new TreeMap<>(clusterPaths);
@@ -403,12 +403,12 @@ public final class PathController implements AutoCloseable {
                 && allUp;
     }
 
-    private ObservedPaths observe() throws IOException {
+    private IkeSaAndRouteSnapshot observe() throws IOException {
         var installed = routes == null ? deps.routes().observe() : routes;
         routes = installed;
         var relay = listSas(IkeDaemon.RELAY, deps.relay());
         var direct = listSas(IkeDaemon.DIRECT, deps.direct());
-        return new ObservedPaths(relay, direct, installed);
+        return new IkeSaAndRouteSnapshot(relay, direct, installed);
     }
 
     /**
@@ -445,7 +445,7 @@ public final class PathController implements AutoCloseable {
     }
 
     private void applyRoutes(
-            ObservedPaths observed,
+            IkeSaAndRouteSnapshot observed,
             SortedMap<String, PlannedResource<IpResource>> allRoutes,
             PathDecision decision)
             throws IOException {

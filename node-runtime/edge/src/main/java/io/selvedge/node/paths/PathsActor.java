@@ -54,7 +54,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     public record RecheckRoutes() implements Command {}
 
     /** Requests an immediate probe of the direct path to a peer, because the path may be down. */
-    public record RecheckPath(Subject peer) implements Command {}
+    public record ProbeDirectPath(Subject peer) implements Command {}
 
     /** Sets the path MTU to a peer, in bytes. A value of 0 removes the limit. */
     public record SetPathMtu(IpAddress peer, int mtu) implements Command {}
@@ -134,7 +134,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
                 .onMessage(ProbeResult.class, this::onProbeResult)
                 .onMessage(Reconcile.class, _ -> onReconcile())
                 .onMessage(RecheckRoutes.class, _ -> onRecheck())
-                .onMessage(RecheckPath.class, this::onRecheck)
+                .onMessage(ProbeDirectPath.class, this::onRecheck)
                 .onMessage(SetPathMtu.class, this::onSetPathMtu)
                 .onMessage(PodNetworkProbed.class, this::onPodsProbed)
                 .onMessage(Tick.class, _ -> onTick())
@@ -192,7 +192,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
         return reconcile();
     }
 
-    private Behavior<Command> onRecheck(RecheckPath request) {
+    private Behavior<Command> onRecheck(ProbeDirectPath request) {
         controller.recheck(request.peer());
         return this;
     }

@@ -26,7 +26,7 @@ public final class ProbeCounts {
 
     /** Receives the value of one probe counter, identified by purpose and result. */
     @FunctionalInterface
-    public interface Reader {
+    public interface CounterVisitor {
         void read(String purpose, String result, long count);
     }
 
@@ -52,7 +52,7 @@ public final class ProbeCounts {
     }
 
     /** Passes the current value of each counter to {@code reader}. */
-    public void forEach(Reader reader) {
+    public void forEach(CounterVisitor reader) {
         counts.forEach((purpose, count) -> {
             var name = EnumNames.lower(purpose);
             reader.read(name, "answered", count.answered().get());

@@ -15,15 +15,15 @@ import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.DriverOperationCounter;
-import io.selvedge.node.status.PolicyState;
-import io.selvedge.node.status.PolicyState.Mode;
+import io.selvedge.node.status.PolicyEnforcementState;
+import io.selvedge.node.status.PolicyEnforcementState.Mode;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.plan.Conflist;
 import io.selvedge.plan.Plan;
+import io.selvedge.plan.policy.CompiledPolicyDelta;
 import io.selvedge.plan.policy.GatewaySubstitutionFinder;
 import io.selvedge.plan.policy.PodAttachment;
-import io.selvedge.plan.policy.PodResolver;
-import io.selvedge.plan.policy.PolicyChange;
+import io.selvedge.plan.policy.PodByAddressResolver;
 import io.selvedge.plan.policy.PolicyCompiler;
 import io.selvedge.plan.policy.PolicyInputs;
 import io.selvedge.plan.service.RunningPod;
@@ -357,7 +357,8 @@ public final class PolicyController {
             ports.add(pod.hostInterface());
             firstSeen.putIfAbsent(pod.hostInterface(), now);
             named.add(pod.name().isEmpty() ? withName(pod, own, enforced) : pod);
-            if (pod.name().isEmpty() || (hasPolicies && PodResolver.listed(own, pod) == null)) {
+            if (pod.name().isEmpty()
+                    || (hasPolicies && PodByAddressResolver.listed(own, pod) == null)) {
                 needsPodsSince = Math.min(needsPodsSince, now);
                 needsPodsUntil = now + RUNTIME_IDLE_MILLIS;
                 runningPodLacksLabels |= !active || open.contains(pod.hostInterface());
@@ -459,7 +460,7 @@ public final class PolicyController {
             if (!open.contains(pod.hostInterface())) {
                 long since = firstSeen.getOrDefault(pod.hostInterface(), now);
                 boolean known =
-                        PodResolver.listed(own, pod) != null
+                        PodByAddressResolver.listed(own, pod) != null
                                 || (!snapshot.listsAllPods() && own != null);
                 if ((known && !policies.updating()) || !isBefore(now, since + GRACE_MILLIS)) {
                     ready.add(pod);
@@ -518,7 +519,7 @@ public final class PolicyController {
         changedAtNanos = NEVER;
     }
 
-    private boolean tryApply(PolicyChange change) {
+    private boolean tryApply(CompiledPolicyDelta change) {
         try {
             if (!change.isEmpty()) {
                 recordOperations(deps.table().change(change), false, "policies or pods changed");
@@ -586,7 +587,7 @@ public final class PolicyController {
                 if (!(active ? open : tracker.ports().acknowledged()).contains(port)) {
                     closed.add(port);
                 }
-                if (PodResolver.listed(own, pod) == null) {
+                if (PodByAddressResolver.listed(own, pod) == null) {
                     runningPods.stream()
                             .filter(each -> !each.labels().isEmpty() && each.id().equals(pod.id()))
                             .forEach(each -> labels.put(pod.id(), each.labels()));
@@ -595,7 +596,8 @@ public final class PolicyController {
         }
         var status = deps.statusRegistry();
         status.publish(
-                new PolicyState(mode, policies, attachments, closed, labels, isolated, errors));
+                new PolicyEnforcementState(
+                        mode, policies, attachments, closed, labels, isolated, errors));
         // A host that lacks a kernel feature is faulty only if a policy selects one of its pods.
         var reported =
                 isolated > 0 || problem == null

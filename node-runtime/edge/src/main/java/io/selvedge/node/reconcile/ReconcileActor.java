@@ -40,7 +40,7 @@ public final class ReconcileActor {
                         PreRestart.class,
                         _ -> {
                             statusRegistry.publish(
-                                    new StatusRegistry.HostState(
+                                    new StatusRegistry.LastReconcileResult(
                                             statusRegistry.host().plan(), false));
                             onResult.accept(new NodeInput.ReconcileFailed());
                             return Behaviors.same();
@@ -55,13 +55,13 @@ public final class ReconcileActor {
                     pass.kind() == ReconcileKind.REASONS_ONLY
                             || reconciler.reconcile(
                                     pass.plan(), pass.kind() == ReconcileKind.DRIFT);
-            statusRegistry.publish(new StatusRegistry.HostState(pass.plan(), complete));
+            statusRegistry.publish(new StatusRegistry.LastReconcileResult(pass.plan(), complete));
             return complete
                     ? new NodeInput.PlanApplied(pass.plan())
                     : new NodeInput.PlanPartlyApplied(pass.plan());
         } catch (IOException failed) {
             LOG.debug("failed to apply the routes or the firewall; will retry", failed);
-            statusRegistry.publish(new StatusRegistry.HostState(pass.plan(), false));
+            statusRegistry.publish(new StatusRegistry.LastReconcileResult(pass.plan(), false));
             return new NodeInput.ReconcileFailed();
         }
     }

@@ -4,7 +4,7 @@ package io.selvedge.node.replication;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.node.status.StatusRegistry.GossipStats;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 
 /** Counts the gossip datagrams and bytes that a node sends and receives. Not thread-safe. */
 final class GossipTraffic {
@@ -26,7 +26,7 @@ final class GossipTraffic {
     /**
      * Returns the traffic counters together with the current number and size of the stored records.
      */
-    GossipStats snapshot(RecordSet records) {
+    GossipStats snapshot(IndexedRecordSet records) {
         return new GossipStats(
                 records.size(), records.bytes(), sent, sentBytes, received, receivedBytes);
     }

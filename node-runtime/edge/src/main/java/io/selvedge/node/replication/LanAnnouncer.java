@@ -3,7 +3,7 @@
 package io.selvedge.node.replication;
 
 import io.selvedge.driver.lan.LanAnnouncementCipher;
-import io.selvedge.driver.lan.LanSocket;
+import io.selvedge.driver.lan.LanMulticastSocket;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.node.settings.NodeIdentity;
@@ -32,7 +32,7 @@ final class LanAnnouncer implements AutoCloseable {
     private final Consumer<Bytes> onAnnouncement;
     private SortedSet<IkeKey> audience = Collections.emptySortedSet();
     private @Nullable LanAnnouncementCipher cipher;
-    private @Nullable LanSocket socket;
+    private @Nullable LanMulticastSocket socket;
     private boolean warned;
 
     LanAnnouncer(NodeSettings settings, NodeIdentity identity, Consumer<Bytes> onAnnouncement) {
@@ -73,7 +73,7 @@ final class LanAnnouncer implements AutoCloseable {
             }
             if (socket == null) {
                 socket =
-                        LanSocket.open(
+                        LanMulticastSocket.open(
                                 lanSettings.port(), settings.managedDevices(), onAnnouncement);
                 if (cipher == null) {
                     cipher =

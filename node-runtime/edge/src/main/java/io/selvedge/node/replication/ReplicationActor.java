@@ -31,7 +31,7 @@ import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.SignedDatagram;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.node.RecordReplica;
 import io.selvedge.replication.node.ReplicaEffect;
 import io.selvedge.replication.node.ReplicaInput;
@@ -112,7 +112,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     private record AnnouncementReceived(Bytes announcement) implements Command {}
 
     /** Adds the records that the authority on this node has published. */
-    public record Publish(Collection<SignedRecord> records) implements Command {}
+    public record PublishAuthorityRecords(Collection<SignedRecord> records) implements Command {}
 
     /** Publishes a payload in one of this node's own records. */
     public record PublishLocalRecord(Payload payload) implements Command {}
@@ -124,7 +124,8 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     public record UpdateRemoteConnectors(Set<IpAddress> reachable) implements Command {}
 
     /** A request for all stored records that were signed with the given key. */
-    public record GetRecords(RecordPublicKey writer, CompletableFuture<List<SignedRecord>> answer)
+    public record GetRecordsBySigner(
+            RecordPublicKey writer, CompletableFuture<List<SignedRecord>> answer)
             implements Command {}
 
     /** Updates the set of peers that are currently reachable. */
@@ -316,7 +317,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
      * Loads the stored records from disk. Their bodies are evicted from memory after the first
      * input has been processed, and are then read from disk on demand.
      */
-    private static RecordSet loadRecords(FileRecordStore file) {
+    private static IndexedRecordSet loadRecords(FileRecordStore file) {
         var loaded = file.load();
         if (loaded.report().damaged()) {
             LOG.warn(
@@ -324,7 +325,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                             + " gossip fetches them again; backup copies: {}",
                     loaded.report().backups());
         }
-        var records = new RecordSet(file);
+        var records = new IndexedRecordSet(file);
         loaded.records().forEach(records::merge);
         return records;
     }
@@ -337,7 +338,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                 .onMessage(GossipTick.class, _ -> onTick())
                 .onMessage(DebounceElapsed.class, _ -> publishView(replica.viewForPlanning()))
                 .onMessage(
-                        Publish.class,
+                        PublishAuthorityRecords.class,
                         publish -> handle(new ReplicaInput.RecordsPublished(publish.records())))
                 .onMessage(
                         PublishLocalRecord.class,
@@ -354,7 +355,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                                 handle(
                                         new ReplicaInput.RemoteConnectorsChanged(
                                                 remote.reachable())))
-                .onMessage(GetRecords.class, this::onGetRecords)
+                .onMessage(GetRecordsBySigner.class, this::onGetRecords)
                 .onMessage(
                         UpdateReachablePeers.class,
                         reach -> handle(new ReplicaInput.ReachablePeersChanged(reach.peers())))
@@ -371,7 +372,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                 .build();
     }
 
-    private Behavior<Command> onGetRecords(GetRecords request) {
+    private Behavior<Command> onGetRecords(GetRecordsBySigner request) {
         request.answer().complete(replica.records().recordsOf(request.writer()));
         return this;
     }

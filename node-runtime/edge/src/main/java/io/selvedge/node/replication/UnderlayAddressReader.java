@@ -5,8 +5,8 @@ package io.selvedge.node.replication;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.HostNetworkSettings;
+import io.selvedge.plan.UnderlayPrefixesAndRoutes;
 import io.selvedge.plan.Uplink;
 import java.io.IOException;
 import java.net.NetworkInterface;
@@ -84,7 +84,7 @@ public final class UnderlayAddressReader {
      * Returns the host's networks: the prefixes of its addresses, and on-link routes such as those
      * of a VPN. Single-address prefixes are excluded.
      */
-    public HostNetwork prefixes() throws IOException {
+    public UnderlayPrefixesAndRoutes prefixes() throws IOException {
         var routes = Files.readAllLines(ROUTES);
         var routesOfIpv6 = routesOfIpv6();
         var prefixes = onLink(routes, managedDevices);
@@ -104,7 +104,7 @@ public final class UnderlayAddressReader {
         }
         var routers = new TreeMap<>(hostRoutes(routes, routesOfIpv6, managedDevices));
         routers.putAll(routers(routes, routesOfIpv6));
-        return new HostNetwork(prefixes, routers);
+        return new UnderlayPrefixesAndRoutes(prefixes, routers);
     }
 
     /**
@@ -201,16 +201,16 @@ public final class UnderlayAddressReader {
      * Returns the gateway for each routed prefix except the default routes. Of several routes to a
      * prefix the first is used, because the kernel lists the best route first.
      */
-    static SortedMap<Cidr, HostNetwork.Router> routers(
+    static SortedMap<Cidr, UnderlayPrefixesAndRoutes.Router> routers(
             List<String> routes, List<String> routesOfIpv6) {
-        var routers = new TreeMap<Cidr, HostNetwork.Router>();
+        var routers = new TreeMap<Cidr, UnderlayPrefixesAndRoutes.Router>();
         for (var line : routes.subList(1, routes.size())) {
             var field = line.split("\t", -1);
             if (field.length > MASK && !field[GATEWAY].equals(NONE)) {
                 int length = Integer.bitCount(Integer.parseUnsignedInt(field[MASK], 16));
                 routers.putIfAbsent(
                         Cidr.of(address(field[DESTINATION]), length),
-                        new HostNetwork.Router(address(field[GATEWAY]), field[0]));
+                        new UnderlayPrefixesAndRoutes.Router(address(field[GATEWAY]), field[0]));
             }
         }
         for (var line : routesOfIpv6) {
@@ -222,7 +222,8 @@ public final class UnderlayAddressReader {
                         Cidr.of(
                                 addressOfIpv6(field[0]),
                                 Integer.parseInt(field[PREFIX_LENGTH], 16)),
-                        new HostNetwork.Router(addressOfIpv6(field[NEXT_HOP]), field[DEVICE]));
+                        new UnderlayPrefixesAndRoutes.Router(
+                                addressOfIpv6(field[NEXT_HOP]), field[DEVICE]));
             }
         }
         routers.keySet().removeIf(prefix -> prefix.length() == 0);
@@ -234,16 +235,18 @@ public final class UnderlayAddressReader {
      * next hop. Calico routes a tunnel address in this way if the address is borrowed from another
      * node's block. Routes to Calico's local pods are omitted, because they change frequently.
      */
-    static Map<Cidr, HostNetwork.Router> hostRoutes(
+    static Map<Cidr, UnderlayPrefixesAndRoutes.Router> hostRoutes(
             List<String> routes, List<String> routesOfIpv6, Set<String> managedDevices) {
-        var found = new ArrayList<HostNetwork.Router>();
+        var found = new ArrayList<UnderlayPrefixesAndRoutes.Router>();
         for (var line : routes) {
             var field = line.split("\t", -1);
             if (field.length > MASK
                     && field[GATEWAY].equals(NONE)
                     && field[MASK].equals("FFFFFFFF")
                     && !field[0].equals("*")) {
-                found.add(new HostNetwork.Router(address(field[DESTINATION]), field[0]));
+                found.add(
+                        new UnderlayPrefixesAndRoutes.Router(
+                                address(field[DESTINATION]), field[0]));
             }
         }
         for (var line : routesOfIpv6) {
@@ -254,10 +257,12 @@ public final class UnderlayAddressReader {
                     && !isUplinkRoute(field)
                     && (Integer.parseUnsignedInt(field[FLAGS], 16) & (REJECT_OR_LOCAL | ANYCAST))
                             == 0) {
-                found.add(new HostNetwork.Router(addressOfIpv6(field[0]), field[DEVICE]));
+                found.add(
+                        new UnderlayPrefixesAndRoutes.Router(
+                                addressOfIpv6(field[0]), field[DEVICE]));
             }
         }
-        var routers = new TreeMap<Cidr, HostNetwork.Router>();
+        var routers = new TreeMap<Cidr, UnderlayPrefixesAndRoutes.Router>();
         found.stream()
                 .filter(each -> !managedDevices.contains(each.device()))
                 .filter(each -> !each.device().startsWith("cali"))

@@ -68,7 +68,7 @@ record OutboxFrame(@Nullable OutboxLine line, int size) {
                             .putLong(hlc.millis())
                             .putInt(hlc.count())
                             .array();
-            case OutboxLine.Entry(long epoch, long number, var what) -> {
+            case OutboxLine.ReportLine(long epoch, long number, var what) -> {
                 byte[] report = ReportCodec.encode(what).toArray();
                 yield fixed(KIND_ENTRY, epoch, number, report.length).put(report).array();
             }
@@ -97,7 +97,7 @@ record OutboxFrame(@Nullable OutboxLine line, int size) {
                             byte[] report = new byte[body.remaining()];
                             body.get(report);
                             var what = ReportCodec.decode(Bytes.of(report));
-                            yield new OutboxLine.Entry(epoch, number, what);
+                            yield new OutboxLine.ReportLine(epoch, number, what);
                         }
                         case KIND_ACKNOWLEDGED -> new OutboxLine.Acknowledged(epoch, number);
                         default -> null;

@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
 final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
     private static final Logger LOG = LoggerFactory.getLogger(ReportRouter.class);
 
-    private final QueueLimit toOutbox = new QueueLimit();
-    private final QueueLimit toGateway = new QueueLimit();
+    private final InFlightLimiter toOutbox = new InFlightLimiter();
+    private final InFlightLimiter toGateway = new InFlightLimiter();
     private final RecordVerifier verifier = new RecordVerifier();
     private final ReportRateLimiter rates = new ReportRateLimiter();
     private final KeyedLimiter<Subject> nodeLimiter =
@@ -170,7 +170,7 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
     }
 
     /** Limits the number of messages in flight to one destination. Thread-safe. */
-    private static final class QueueLimit {
+    private static final class InFlightLimiter {
         private final Semaphore permits = new Semaphore(FloodLimits.MAX_QUEUED_REPORTS);
         private final AtomicLong shed = new AtomicLong();
 

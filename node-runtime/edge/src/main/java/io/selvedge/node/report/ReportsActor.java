@@ -262,7 +262,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
 
     private Behavior<Command> onAddressAssigned(AddressAssigned assigned) throws IOException {
         if (transport == null) {
-            var receiver = new Receiver(getContext().getSelf());
+            var receiver = new MessageForwarder(getContext().getSelf());
             var router = new ReportRouter(deps.self(), () -> view, receiver, deps.monotonicClock());
             deps.statusRegistry().registerQueue("answers", router::answers);
             if (gateway != null) {
@@ -358,10 +358,10 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     }
 
     /** Forwards received messages to this actor or to the gateway actor. */
-    private final class Receiver implements ReportRouter.Receiver {
+    private final class MessageForwarder implements ReportRouter.Receiver {
         private final ActorRef<Command> self;
 
-        Receiver(ActorRef<Command> self) {
+        MessageForwarder(ActorRef<Command> self) {
             this.self = self;
         }
 

@@ -4,7 +4,7 @@ package io.selvedge.node.services;
 
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.ActiveProblems;
-import io.selvedge.plan.service.ServicePlanner.HealthCheck;
+import io.selvedge.plan.service.ServicePlanner.HealthCheckResponse;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.IOException;
@@ -45,19 +45,21 @@ final class HealthCheckServer implements AutoCloseable {
     private final ActiveProblems problems;
     private final Map<Integer, ServerSocket> listeners = new HashMap<>();
     private final Deque<Socket> connections = new ArrayDeque<>();
-    private volatile Map<Integer, HealthCheck> checks = Map.of();
+    private volatile Map<Integer, HealthCheckResponse> checks = Map.of();
 
     HealthCheckServer(ActiveProblems problems) {
         this.problems = problems;
     }
 
     /** Opens and closes ports to match the checks. A port that is in use is retried next time. */
-    void update(List<HealthCheck> desired) {
+    void update(List<HealthCheckResponse> desired) {
         checks =
                 desired.stream()
                         .collect(
                                 Collectors.toMap(
-                                        HealthCheck::port, each -> each, (first, _) -> first));
+                                        HealthCheckResponse::port,
+                                        each -> each,
+                                        (first, _) -> first));
         listeners.forEach((port, listener) -> {
             if (!checks.containsKey(port)) {
                 closeQuietly(listener);
@@ -123,7 +125,7 @@ final class HealthCheckServer implements AutoCloseable {
         }
     }
 
-    private static String response(HealthCheck check) {
+    private static String response(HealthCheckResponse check) {
         int slash = check.service().indexOf('/');
         var body =
                 "{\"service\":{\"namespace\":\"%s\",\"name\":\"%s\"},\"localEndpoints\":%d}"

@@ -17,13 +17,13 @@ import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.service.EndpointLocality;
-import io.selvedge.plan.service.FlapDamping;
+import io.selvedge.plan.service.EndpointReachabilityView;
 import io.selvedge.plan.service.LocalPodReporter;
+import io.selvedge.plan.service.PeerHealthFlapDamper;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.plan.service.ServiceExporter;
 import io.selvedge.plan.service.ServiceFrontendPlanner;
-import io.selvedge.plan.service.ServicePlanner.HealthCheck;
+import io.selvedge.plan.service.ServicePlanner.HealthCheckResponse;
 import io.selvedge.replication.service.TrustedServices;
 import java.io.IOException;
 import java.time.Duration;
@@ -71,7 +71,7 @@ public final class ServiceController {
     private static final int LINKS_MAX = 200;
 
     private final Dependencies deps;
-    private final FlapDamping links = new FlapDamping();
+    private final PeerHealthFlapDamper links = new PeerHealthFlapDamper();
     private final Map<RecordType, Payload> published = new HashMap<>();
     private final long started;
     private final ServiceExporter exporter;
@@ -166,9 +166,9 @@ public final class ServiceController {
         }
         var known =
                 now.plan().peers().values().stream()
-                        .filter(peer -> peer.kind() == PeerPlan.Kind.CONNECTOR)
+                        .filter(peer -> peer.kind() == PeerPlan.PeeringReason.CONNECTOR)
                         .flatMap(peer -> Stream.ofNullable(now.peers().get(peer.peer())))
-                        .map(FlapDamping.ProbeResult::health)
+                        .map(PeerHealthFlapDamper.ProbeResult::health)
                         .filter(health -> health != PathHealth.UNKNOWN)
                         .toList();
         return known.isEmpty()
@@ -196,7 +196,7 @@ public final class ServiceController {
         var locality =
                 now.services().isEmpty()
                         ? null
-                        : EndpointLocality.of(now.view(), now.plan(), peerLinks, previous);
+                        : EndpointReachabilityView.of(now.view(), now.plan(), peerLinks, previous);
         locality = locality == null ? null : locality.withExports(now.exports());
         long due = Math.min(links.due(millis), reconcileRules(now.services(), locality, millis));
         due = Math.min(due, exporter.due());
@@ -213,7 +213,7 @@ public final class ServiceController {
         }
         deps.statusRegistry()
                 .publish(
-                        new StatusRegistry.ServiceState(
+                        new StatusRegistry.ServiceRuleInputs(
                                 now.services(),
                                 locality,
                                 pods == null ? "" : pods.source(),
@@ -225,17 +225,17 @@ public final class ServiceController {
      * Returns the responses to the health checks of load balancers. While the rules cannot be
      * applied, the node reports no endpoints, so that it receives no traffic.
      */
-    List<HealthCheck> healthChecks() {
-        var planned = frontends == null ? List.<HealthCheck>of() : frontends.healthChecks();
+    List<HealthCheckResponse> healthChecks() {
+        var planned = frontends == null ? List.<HealthCheckResponse>of() : frontends.healthChecks();
         return rulesState == RulesState.UNKNOWN
                 ? planned.stream()
-                        .map(each -> new HealthCheck(each.service(), each.port(), 0))
+                        .map(each -> new HealthCheckResponse(each.service(), each.port(), 0))
                         .toList()
                 : planned;
     }
 
     private long reconcileRules(
-            TrustedServices services, @Nullable EndpointLocality locality, long millis) {
+            TrustedServices services, @Nullable EndpointReachabilityView locality, long millis) {
         try {
             if (rulesState == RulesState.UNKNOWN && millis < retryAt) {
                 return retryAt;
@@ -272,7 +272,7 @@ public final class ServiceController {
         }
     }
 
-    private void applyRules(TrustedServices services, EndpointLocality locality)
+    private void applyRules(TrustedServices services, EndpointReachabilityView locality)
             throws IOException {
         var change =
                 frontends == null || rulesState != RulesState.APPLIED
@@ -336,7 +336,7 @@ public final class ServiceController {
     }
 
     private long publishPods(
-            NodeEffect.UpdateServices now, EndpointLocality locality, long millis) {
+            NodeEffect.UpdateServices now, EndpointReachabilityView locality, long millis) {
         if (!podsRead) {
             return Long.MAX_VALUE;
         }
@@ -375,7 +375,7 @@ public final class ServiceController {
         boolean inCommunity = own == null || !own.payload().communities().isEmpty();
         for (var peer : inCommunity ? now.plan().peers().values() : List.<PeerPlan>of()) {
             var probed = now.peers().get(peer.peer());
-            if (peer.kind() == PeerPlan.Kind.COMMUNITY
+            if (peer.kind() == PeerPlan.PeeringReason.COMMUNITY
                     && probed != null
                     && probed.distance() > 0
                     && distances.size() < LINKS_MAX) {

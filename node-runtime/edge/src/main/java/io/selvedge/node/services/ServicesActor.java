@@ -46,7 +46,7 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
 
     private record PodsChanged(PodSource.@Nullable Snapshot pods) implements Command {}
 
-    private record TableModified() implements Command {}
+    private record NftTableModified() implements Command {}
 
     private record CheckDrift() implements Command {}
 
@@ -99,7 +99,7 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
                 deps.tables()
                         .open(() -> {
                             if (touched.compareAndSet(false, true)) {
-                                self.tell(new TableModified());
+                                self.tell(new NftTableModified());
                             }
                         });
         this.controller =
@@ -129,7 +129,7 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
                 .onMessage(
                         PodsChanged.class,
                         running -> runAndReconcile(() -> controller.updatePods(running.pods())))
-                .onMessage(TableModified.class, _ -> onTableModified())
+                .onMessage(NftTableModified.class, _ -> onTableModified())
                 .onMessage(CheckDrift.class, _ -> runAndReconcile(this::checkDrift))
                 .onMessage(Reconcile.class, _ -> onReconcile())
                 .onSignal(PreRestart.class, _ -> onFailure())

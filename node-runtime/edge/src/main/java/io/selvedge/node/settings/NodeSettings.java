@@ -49,7 +49,7 @@ public record NodeSettings(
         String cniBridge,
         Path cniIpamDir,
         String probeNamespace,
-        Reconcile reconcile,
+        ReconcileSettings reconcile,
         long outboxBytes,
         int apiPort,
         int metricsPort,
@@ -66,7 +66,7 @@ public record NodeSettings(
     private static final long OUTBOX_MAX = 64 * 1024 * 1024;
 
     /** The interval between periodic reconcile passes, and the backoff after a failed pass. */
-    public record Reconcile(Duration interval, Backoff backoff) {}
+    public record ReconcileSettings(Duration interval, Backoff backoff) {}
 
     /**
      * The settings for the LAN announcements through which the nodes of a site discover each other.
@@ -132,7 +132,7 @@ public record NodeSettings(
                 required(config, "cni.bridge"),
                 Path.of(required(config, "cni.ipam-dir")),
                 required(config, "cni.probe-namespace"),
-                new Reconcile(positive(config, "reconcile.interval"), backoff(config)),
+                new ReconcileSettings(positive(config, "reconcile.interval"), backoff(config)),
                 outboxBytes(config),
                 port(config, "authority.api-port"),
                 config.getInt("metrics.port") == 0 ? 0 : port(config, "metrics.port"),

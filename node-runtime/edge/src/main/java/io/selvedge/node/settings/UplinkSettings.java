@@ -4,7 +4,7 @@ package io.selvedge.node.settings;
 
 import com.typesafe.config.Config;
 import io.selvedge.model.Cidr;
-import io.selvedge.paths.DataBudget;
+import io.selvedge.paths.MeteredUplinkBudget;
 import io.selvedge.plan.Nat64;
 import java.util.Comparator;
 import java.util.List;
@@ -30,7 +30,7 @@ public record UplinkSettings(List<ConfiguredUplink> configured, @Nullable Nat64 
      *
      * @param budget the monthly data budget, or null if the uplink is not metered
      */
-    public record ConfiguredUplink(String device, int cost, @Nullable DataBudget budget) {}
+    public record ConfiguredUplink(String device, int cost, @Nullable MeteredUplinkBudget budget) {}
 
     static UplinkSettings of(Config config) {
         var configured =
@@ -73,7 +73,9 @@ public record UplinkSettings(List<ConfiguredUplink> configured, @Nullable Nat64 
         return new ConfiguredUplink(
                 device,
                 entry.hasPath("cost") ? entry.getInt("cost") : 0,
-                entry.hasPath("budget") ? new DataBudget(entry.getBytes("budget"), day) : null);
+                entry.hasPath("budget")
+                        ? new MeteredUplinkBudget(entry.getBytes("budget"), day)
+                        : null);
     }
 
     private static void require(boolean condition, String problem) {

@@ -5,7 +5,7 @@ package io.selvedge.node.status;
 import static io.selvedge.model.EnumNames.lower;
 
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
@@ -104,7 +104,7 @@ public final class FlightRecorder {
      * longer in the plan.
      */
     public synchronized void observe(
-            Plan plan, ObservedPaths observed, Map<String, PeerPath> paths) {
+            Plan plan, IkeSaAndRouteSnapshot observed, Map<String, PeerPath> paths) {
         long now = millis.getAsLong();
         histories.keySet().retainAll(paths.keySet());
         for (var peer : plan.peers().values()) {

@@ -82,7 +82,7 @@ public record LocalNodeHealth(PathHealth health, Reason reason, List<Problem> pr
         for (var peer : plan.peers().values()) {
             var tunnel = tunnels.get(peer.name());
             var path = paths.get(peer.name());
-            if (tunnel != null && peer.kind() == PeerPlan.Kind.CONNECTOR) {
+            if (tunnel != null && peer.kind() == PeerPlan.PeeringReason.CONNECTOR) {
                 connectors.add(tunnel);
             } else if (tunnel != null && path != null && path.type() != PeerPath.PathType.LAN) {
                 reachesOtherSite |= passesTraffic(tunnel);

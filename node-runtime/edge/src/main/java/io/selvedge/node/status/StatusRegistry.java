@@ -17,7 +17,7 @@ import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.RemoteClusterPath;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.service.EndpointLocality;
+import io.selvedge.plan.service.EndpointReachabilityView;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.gossip.RejectionReason;
@@ -82,7 +82,7 @@ public final class StatusRegistry {
      *
      * @param plan the plan, or null before the first pass
      */
-    public record HostState(@Nullable Plan plan, boolean fullyApplied) {}
+    public record LastReconcileResult(@Nullable Plan plan, boolean fullyApplied) {}
 
     /**
      * The current path to each peer, by peer name. {@code complete} is true if every peer in the
@@ -156,9 +156,9 @@ public final class StatusRegistry {
      * @param inputs the inputs of DNS answers, which also exist without service rules; null until
      *     the services have been loaded
      */
-    public record ServiceState(
+    public record ServiceRuleInputs(
             TrustedServices services,
-            @Nullable EndpointLocality locality,
+            @Nullable EndpointReachabilityView locality,
             String podSource,
             @Nullable ServiceDnsSnapshot inputs) {}
 
@@ -182,7 +182,7 @@ public final class StatusRegistry {
     private final ChangeLatencyTracker changeLatencies =
             new ChangeLatencyTracker(() -> health() == PathHealth.HEALTHY);
     private volatile Supplier<@Nullable Long> dropped = () -> null;
-    private volatile Supplier<Optional<IntentSourceState>> intentSource = Optional::empty;
+    private volatile Supplier<Optional<StaleIntentReasons>> intentSource = Optional::empty;
     private volatile Supplier<@Nullable Intent> intent = () -> null;
     private final ConcurrentSkipListMap<String, Supplier<QueueStats>> queues =
             new ConcurrentSkipListMap<>();
@@ -190,17 +190,17 @@ public final class StatusRegistry {
     private volatile ThrottledPeers throttled = new ThrottledPeers(Set.of());
     private volatile DnsServerState dnsState = new DnsServerState.Off();
     private volatile long dnsGapSeconds;
-    private volatile PolicyState policyState = PolicyState.INITIAL;
+    private volatile PolicyEnforcementState policyState = PolicyEnforcementState.INITIAL;
     private final PolicyLatencyTracker policyLatencies = new PolicyLatencyTracker();
     private volatile Supplier<Map<String, Long>> policyDrops = Map::of;
     private volatile @Nullable Instant offlineSince = Instant.now();
-    private volatile List<UplinkState> uplinks = List.of();
+    private volatile List<UplinkInterfaceState> uplinks = List.of();
     private volatile ReplicationStatus replication = EMPTY;
-    private volatile ServiceState serviceState =
-            new ServiceState(TrustedServices.NONE, null, "", null);
+    private volatile ServiceRuleInputs serviceState =
+            new ServiceRuleInputs(TrustedServices.NONE, null, "", null);
     private volatile @Nullable ServiceDnsSnapshot serviceInputs;
     private volatile @Nullable ViewAndPlan viewAndPlan;
-    private volatile HostState host = new HostState(null, false);
+    private volatile LastReconcileResult host = new LastReconcileResult(null, false);
     private final CompletableFuture<Void> started = new CompletableFuture<>();
     private volatile TunnelHealthByPeer tunnels = new TunnelHealthByPeer(new TreeMap<>());
     private volatile RemoteClusterRejections clusterRejections =
@@ -226,19 +226,19 @@ public final class StatusRegistry {
         serviceInputs = snapshot;
     }
 
-    public ServiceState serviceState() {
+    public ServiceRuleInputs serviceState() {
         return serviceState;
     }
 
-    public void publish(ServiceState snapshot) {
+    public void publish(ServiceRuleInputs snapshot) {
         serviceState = snapshot;
     }
 
-    public PolicyState policyState() {
+    public PolicyEnforcementState policyState() {
         return policyState;
     }
 
-    public void publish(PolicyState snapshot) {
+    public void publish(PolicyEnforcementState snapshot) {
         policyState = snapshot;
     }
 
@@ -265,11 +265,11 @@ public final class StatusRegistry {
     }
 
     /** Returns the state of the configured uplinks, in order of preference. */
-    public List<UplinkState> uplinks() {
+    public List<UplinkInterfaceState> uplinks() {
         return uplinks;
     }
 
-    public void publish(List<UplinkState> snapshot) {
+    public void publish(List<UplinkInterfaceState> snapshot) {
         uplinks = List.copyOf(snapshot);
     }
 
@@ -385,12 +385,12 @@ public final class StatusRegistry {
     }
 
     /** Sets the supplier of {@link #intentSource}. */
-    public void setIntentSource(Supplier<Optional<IntentSourceState>> state) {
+    public void setIntentSource(Supplier<Optional<StaleIntentReasons>> state) {
         intentSource = state;
     }
 
     /** Returns the state of the manifest source, or empty if this node reads no manifests. */
-    public Optional<IntentSourceState> intentSource() {
+    public Optional<StaleIntentReasons> intentSource() {
         return intentSource.get();
     }
 
@@ -447,11 +447,11 @@ public final class StatusRegistry {
         }
     }
 
-    public HostState host() {
+    public LastReconcileResult host() {
         return host;
     }
 
-    public void publish(HostState snapshot) {
+    public void publish(LastReconcileResult snapshot) {
         host = snapshot;
         notifyIfApplied();
         started.complete(null);
@@ -564,7 +564,7 @@ public final class StatusRegistry {
             return PathQuality.UNKNOWN;
         }
         return state.plan().peers().values().stream()
-                .filter(peer -> peer.kind() == PeerPlan.Kind.CONNECTOR)
+                .filter(peer -> peer.kind() == PeerPlan.PeeringReason.CONNECTOR)
                 .map(peer -> quality(peer.name()))
                 .filter(PathQuality::isMeasured)
                 .min(Comparator.comparingDouble(PathQuality::roundTripMillis))

@@ -86,7 +86,7 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
     private FileRecordStore(
             FileStorage disk,
             StoreWriter files,
-            StoreRecovery recovery,
+            StoreFileLoader recovery,
             RecoveryReport report,
             long threshold) {
         this.disk = disk;
@@ -126,7 +126,7 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
         disk.lock();
         try {
             var known = StoreHmacKey.read(disk);
-            var recovery = StoreRecovery.of(disk, known, verifier);
+            var recovery = StoreFileLoader.of(disk, known, verifier);
             var key = known == null ? StoreHmacKey.generate(disk, random) : known;
             return new StoreRepair(disk, key, recovery).open(threshold);
         } catch (IOException | RuntimeException notOpened) {
@@ -147,8 +147,8 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
         }
         var disk = DirectoryFileStorage.at(directory);
         for (int attempt = 0; attempt < MAX_PEEK_ATTEMPTS; attempt++) {
-            var recovery = StoreRecovery.of(disk, StoreHmacKey.read(disk), verifier);
-            if (StoreRecovery.generation(disk) == recovery.generation()) {
+            var recovery = StoreFileLoader.of(disk, StoreHmacKey.read(disk), verifier);
+            if (StoreFileLoader.generation(disk) == recovery.generation()) {
                 return recovery.records();
             }
         }
@@ -158,7 +158,7 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
     static FileRecordStore of(
             FileStorage disk,
             StoreWriter files,
-            StoreRecovery recovery,
+            StoreFileLoader recovery,
             RecoveryReport report,
             long threshold) {
         return new FileRecordStore(disk, files, recovery, report, threshold);

@@ -4,7 +4,7 @@ package io.selvedge.node.store;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.replication.index.RecordSet.MergeResult;
+import io.selvedge.replication.index.IndexedRecordSet.MergeResult;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.Collection;
 import java.util.Collections;
@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory index of the stored records and their locations on disk. It applies the same merge
- * rules as a {@link io.selvedge.replication.index.RecordSet}, but does not contain the record
- * bodies.
+ * rules as a {@link io.selvedge.replication.index.IndexedRecordSet}, but does not contain the
+ * record bodies.
  */
 final class RecordIndex {
     private final LinkedHashMap<Bytes, Entry> byHash = new LinkedHashMap<>();
@@ -35,7 +35,7 @@ final class RecordIndex {
     /**
      * Returns whether a record would be accepted, is already stored, is superseded, or conflicts
      * with a stored record of the same version. Does not modify the index. See {@link
-     * io.selvedge.replication.index.RecordSet#previewMerge}.
+     * io.selvedge.replication.index.IndexedRecordSet#previewMerge}.
      */
     MergeResult previewMerge(SignedRecord record) {
         var existing = bySlot.getOrDefault(record.slotHash(), List.of());

@@ -22,11 +22,12 @@ record StoreFileScan(List<LocatedFrame> valid, int end, int corruptBytes) {
 
     /** Decides whether a parsed frame is authentic. */
     @FunctionalInterface
-    interface Validator {
+    interface FrameAuthenticator {
         boolean isValid(LocatedFrame located, byte[] content);
     }
 
-    static StoreFileScan of(RecordStoreFileName file, byte[] content, Validator validator) {
+    static StoreFileScan of(
+            RecordStoreFileName file, byte[] content, FrameAuthenticator validator) {
         var valid = new ArrayList<LocatedFrame>();
         int end = 0;
         int corruptBytes = 0;

@@ -20,10 +20,10 @@ final class StoreRepair {
     private static final Logger LOG = LoggerFactory.getLogger(StoreRepair.class);
 
     private final FileStorage disk;
-    private final StoreRecovery recovery;
+    private final StoreFileLoader recovery;
     private final StoreWriter files;
 
-    StoreRepair(FileStorage disk, StoreHmacKey key, StoreRecovery recovery) {
+    StoreRepair(FileStorage disk, StoreHmacKey key, StoreFileLoader recovery) {
         this.disk = disk;
         this.recovery = recovery;
         this.files =

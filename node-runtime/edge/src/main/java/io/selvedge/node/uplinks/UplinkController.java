@@ -16,16 +16,16 @@ import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.settings.UplinkSettings;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.UplinkState;
-import io.selvedge.node.status.UplinkState.Status;
+import io.selvedge.node.status.UplinkInterfaceState;
+import io.selvedge.node.status.UplinkInterfaceState.Status;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.select.UplinkSelector;
 import io.selvedge.paths.select.UplinkSelector.Candidate;
 import io.selvedge.paths.select.UplinkSelector.ProbePolicy;
-import io.selvedge.plan.HostNetwork;
 import io.selvedge.plan.Nat64;
 import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.UnderlayPrefixesAndRoutes;
 import io.selvedge.plan.Uplink;
 import io.selvedge.plan.UplinkChoice;
 import java.io.IOException;
@@ -76,7 +76,7 @@ public final class UplinkController implements AutoCloseable {
     private final Nat64Discovery nat64Discovery = new Nat64Discovery();
     private @Nullable UplinkSelector selector;
     private List<Uplink> present = List.of();
-    private HostNetwork localNetwork = HostNetwork.UNKNOWN;
+    private UnderlayPrefixesAndRoutes localNetwork = UnderlayPrefixesAndRoutes.UNKNOWN;
     private String savedChoice = "";
     private int secondsInRound;
 
@@ -195,7 +195,7 @@ public final class UplinkController implements AutoCloseable {
         try {
             if (scanSchedule.isDue(MonotonicClock.nowMillis())) {
                 var all = host.uplinks();
-                localNetwork = all.size() > 1 ? host.prefixes() : HostNetwork.UNKNOWN;
+                localNetwork = all.size() > 1 ? host.prefixes() : UnderlayPrefixesAndRoutes.UNKNOWN;
                 present =
                         isManaged()
                                 ? settings.configured().stream()
@@ -350,7 +350,7 @@ public final class UplinkController implements AutoCloseable {
     }
 
     private void publishStatus(@Nullable Uplink chosen, boolean exhausted) {
-        var states = new ArrayList<UplinkState>();
+        var states = new ArrayList<UplinkInterfaceState>();
         for (var named : settings.configured()) {
             var device = named.device();
             boolean active = chosen != null && chosen.device().equals(device);
@@ -372,7 +372,7 @@ public final class UplinkController implements AutoCloseable {
                                     : address == null ? Status.DOWN : waiting;
             var meter = meters.get(device);
             states.add(
-                    new UplinkState(
+                    new UplinkInterfaceState(
                             device,
                             use,
                             address,

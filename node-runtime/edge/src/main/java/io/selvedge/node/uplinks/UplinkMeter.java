@@ -4,9 +4,9 @@ package io.selvedge.node.uplinks;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFileReader;
-import io.selvedge.paths.DataBudget;
-import io.selvedge.paths.DataBudget.CounterReading;
-import io.selvedge.paths.DataBudget.Usage;
+import io.selvedge.paths.MeteredUplinkBudget;
+import io.selvedge.paths.MeteredUplinkBudget.CounterReading;
+import io.selvedge.paths.MeteredUplinkBudget.Usage;
 import java.io.IOException;
 import java.net.NetworkInterface;
 import java.nio.file.Files;
@@ -40,12 +40,12 @@ final class UplinkMeter {
     private static final int MAX_WRITES = 500;
 
     private final String device;
-    private final DataBudget budget;
+    private final MeteredUplinkBudget budget;
     private final Path file;
     private @Nullable Usage usage;
     private @Nullable Usage written;
 
-    UplinkMeter(String device, DataBudget budget, Path directory) {
+    UplinkMeter(String device, MeteredUplinkBudget budget, Path directory) {
         this.device = device;
         this.budget = budget;
         this.file = directory.resolve("used-" + device);

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.paths.PathHealth;
-import io.selvedge.plan.service.FlapDamping;
+import io.selvedge.plan.service.PeerHealthFlapDamper;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +33,7 @@ class PeerRecoveryListenerTest {
         for (var health : results) {
             listener.accept(
                     new NodeInput.PeersProbed(
-                            Map.of(PEER, new FlapDamping.ProbeResult(health, 0))));
+                            Map.of(PEER, new PeerHealthFlapDamper.ProbeResult(health, 0))));
         }
     }
 }

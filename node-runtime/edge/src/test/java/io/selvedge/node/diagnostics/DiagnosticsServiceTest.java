@@ -345,7 +345,7 @@ class DiagnosticsServiceTest {
     private void markApplied(int node) {
         var plan = decide(node);
         var statusRegistry = Objects.requireNonNull(statusRegistries.get(node));
-        statusRegistry.publish(new StatusRegistry.HostState(plan, true));
+        statusRegistry.publish(new StatusRegistry.LastReconcileResult(plan, true));
         var tunnels = new TreeMap<String, PeerHealth>();
         plan.peers()
                 .values()
@@ -389,7 +389,7 @@ class DiagnosticsServiceTest {
         statusRegistries.put(node, statusRegistry);
         var plan = fabric.plan(node);
         statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), plan));
-        statusRegistry.publish(new StatusRegistry.HostState(plan, true));
+        statusRegistry.publish(new StatusRegistry.LastReconcileResult(plan, true));
         var diagnostics =
                 new DiagnosticsService(
                         statusRegistry,

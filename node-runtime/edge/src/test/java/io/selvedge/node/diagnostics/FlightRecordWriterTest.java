@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.model.Subject;
 import io.selvedge.node.status.FlightRecorder;
-import io.selvedge.paths.ObservedPaths;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
@@ -93,7 +93,9 @@ class FlightRecordWriterTest {
                         Duration.ofMillis(50));
         failTunnel("removed");
         recorder.observe(
-                withoutPeers(), new ObservedPaths(List.of(), List.of(), new TreeSet<>()), Map.of());
+                withoutPeers(),
+                new IkeSaAndRouteSnapshot(List.of(), List.of(), new TreeSet<>()),
+                Map.of());
         failTunnel("fallen");
 
         writer.failed("removed");

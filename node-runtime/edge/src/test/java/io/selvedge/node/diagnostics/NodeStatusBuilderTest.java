@@ -28,7 +28,7 @@ class NodeStatusBuilderTest {
     @Test
     void reportsFilterDropsOnlyAfterHostWasObserved() {
         assertThat(status.json()).contains("\"drops\":null");
-        statusRegistry.publish(new StatusRegistry.HostState(null, false));
+        statusRegistry.publish(new StatusRegistry.LastReconcileResult(null, false));
         assertThat(status.json()).contains("\"drops\":{\"pair\":3}");
     }
 }

@@ -35,8 +35,8 @@ import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TransportProtocol;
-import io.selvedge.node.status.PolicyState;
-import io.selvedge.node.status.PolicyState.Mode;
+import io.selvedge.node.status.PolicyEnforcementState;
+import io.selvedge.node.status.PolicyEnforcementState.Mode;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.node.testing.SmallFabric;
@@ -72,8 +72,8 @@ class PodConnectionDiagnosticsTest {
             new Rule(
                     "",
                     Action.ACCEPT,
-                    List.of(new Peer.Pods(app("web"))),
-                    List.of(new Port.Named(TransportProtocol.TCP, "sql")));
+                    List.of(new Peer.PodSelectorPeer(app("web"))),
+                    List.of(new Port.NamedContainerPort(TransportProtocol.TCP, "sql")));
     private static final Map<Integer, List<PodIdentity>> PODS =
             Map.of(
                     1, List.of(pod("web", "10.244.1.5"), pod("batch", "10.244.1.6")),
@@ -247,7 +247,7 @@ class PodConnectionDiagnosticsTest {
     void doctorReportsNodesThatDoNotEnforceOnlyIfPoliciesExist() {
         modes.put(1, Mode.FAILED);
         modes.put(3, Mode.WAITING);
-        var unsupported = List.<Peer>of(new Peer.Unsupported("domainNames"));
+        var unsupported = List.<Peer>of(new Peer.UnsupportedPeer("domainNames"));
         add(
                 Tier.ADMIN,
                 "dns",
@@ -531,8 +531,8 @@ class PodConnectionDiagnosticsTest {
         return new Rule(
                 "",
                 Action.ACCEPT,
-                List.of(new Peer.Network(Cidr.parse(cidr), new TreeSet<>())),
-                List.of(new Port.Range(TransportProtocol.TCP, port, port)));
+                List.of(new Peer.CidrPeer(Cidr.parse(cidr), new TreeSet<>())),
+                List.of(new Port.NumericPortRange(TransportProtocol.TCP, port, port)));
     }
 
     private static ServiceSpec.Pod backend(String name, String address) {
@@ -607,7 +607,7 @@ class PodConnectionDiagnosticsTest {
         var status = new StatusRegistry();
         status.publish(new StatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(node)));
         status.publish(policyState(node));
-        status.publish(new StatusRegistry.ServiceState(services, null, "", null));
+        status.publish(new StatusRegistry.ServiceRuleInputs(services, null, "", null));
         status.setIntent(() -> node == 0 ? intent : null);
         return new DiagnosticsService(
                 status,
@@ -626,7 +626,7 @@ class PodConnectionDiagnosticsTest {
                 List::of);
     }
 
-    private PolicyState policyState(int node) {
+    private PolicyEnforcementState policyState(int node) {
         var nodePods = new HashMap<Subject, NodePods>();
         PODS.forEach((index, pods) -> {
             var byId = new TreeMap<String, PodIdentity>();
@@ -639,7 +639,7 @@ class PodConnectionDiagnosticsTest {
         var snapshot =
                 new TrustedPolicies.Snapshot(
                         true, false, publishedAt, policies, Map.of(), cloudPods);
-        return new PolicyState(
+        return new PolicyEnforcementState(
                 modes.getOrDefault(node, Mode.ENFORCING),
                 new TrustedPolicies(snapshot, false, nodePods, Map.of()),
                 PODS.getOrDefault(node, List.of()).stream()

@@ -36,8 +36,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("kernel")
 class HostChecksNetnsIT {
 
-    private static final IpResource.ProbePod PROBE =
-            new IpResource.ProbePod("cni0", new TreeSet<>(Set.of(Cidr.parse("10.244.1.0/24"))));
+    private static final IpResource.ProbeNetns PROBE =
+            new IpResource.ProbeNetns("cni0", new TreeSet<>(Set.of(Cidr.parse("10.244.1.0/24"))));
 
     private static final IpAddress OWN = IpAddress.parse("100.71.0.2");
     private static final IpAddress PEER = IpAddress.parse("100.71.0.1");
@@ -254,7 +254,8 @@ class HostChecksNetnsIT {
     }
 
     private @Nullable Problem gossip() throws IOException {
-        return new GossipCheck(node.commands(), new StatusRegistry(), changes::get, changes::get)
+        return new GossipFirewallCheck(
+                        node.commands(), new StatusRegistry(), changes::get, changes::get)
                 .run(OWN, Cidr.parse("100.71.0.0/16"), 7946, List.of(PEER));
     }
 }

@@ -73,7 +73,8 @@ class MetricsServerTest {
                 .startsWith("unknown\n")
                 .contains("no plan has been applied");
         statusRegistry.publish(
-                new StatusRegistry.HostState(new SmallFabric("127.0.87.0/24", 1).plan(1), true));
+                new StatusRegistry.LastReconcileResult(
+                        new SmallFabric("127.0.87.0/24", 1).plan(1), true));
         setTunnelHealth(new PeerHealth("edge2", PathHealth.HEALTHY, 1, null, PathQuality.UNKNOWN));
         assertThat(get("/readyz").body()).isEqualTo("healthy\n");
         assertThat(get("/readyz").statusCode()).isEqualTo(200);

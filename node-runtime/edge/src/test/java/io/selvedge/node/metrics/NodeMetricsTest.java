@@ -22,14 +22,14 @@ import io.selvedge.node.paths.IcmpProber.Purpose;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.DriverOperationCounter;
-import io.selvedge.node.status.IntentSourceState;
-import io.selvedge.node.status.PolicyState;
+import io.selvedge.node.status.PolicyEnforcementState;
 import io.selvedge.node.status.QueueStats;
+import io.selvedge.node.status.StaleIntentReasons;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.status.StatusRegistry.GossipStats;
-import io.selvedge.node.status.UplinkState;
+import io.selvedge.node.status.UplinkInterfaceState;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.paths.DataBudget;
+import io.selvedge.paths.MeteredUplinkBudget;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
@@ -190,25 +190,31 @@ class NodeMetricsTest {
      */
     private void populateStatus() throws IOException {
         statusRegistry.setPodAddresses(2, 250);
-        statusRegistry.setIntentSource(() -> Optional.of(new IntentSourceState(2, false)));
+        statusRegistry.setIntentSource(() -> Optional.of(new StaleIntentReasons(2, false)));
         var snapshot =
                 new TrustedPolicies.Snapshot(
                         true, true, ISSUED.getEpochSecond(), Map.of(), Map.of(), Map.of());
         var policies = new TrustedPolicies(snapshot, false, Map.of(), Map.of());
         statusRegistry.publish(
-                new PolicyState(
-                        PolicyState.Mode.ENFORCING, policies, List.of(), Set.of(), Map.of(), 0, 0));
+                new PolicyEnforcementState(
+                        PolicyEnforcementState.Mode.ENFORCING,
+                        policies,
+                        List.of(),
+                        Set.of(),
+                        Map.of(),
+                        0,
+                        0));
         statusRegistry.setPolicyDrops(() -> Map.of("ingress", 4L));
-        var budget = new DataBudget(1_000, 1);
+        var budget = new MeteredUplinkBudget(1_000, 1);
         statusRegistry.publish(
                 List.of(
-                        new UplinkState(
+                        new UplinkInterfaceState(
                                 "wwan0",
-                                UplinkState.Status.ACTIVE,
+                                UplinkInterfaceState.Status.ACTIVE,
                                 null,
                                 budget,
                                 budget.first(
-                                        new DataBudget.CounterReading("boot", 0),
+                                        new MeteredUplinkBudget.CounterReading("boot", 0),
                                         LocalDate.EPOCH))));
         var paths = new TreeMap<String, PeerPath>();
         var healths = new TreeMap<String, PeerHealth>();
@@ -262,7 +268,7 @@ class NodeMetricsTest {
                             () -> null));
         }
         statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(1)));
-        statusRegistry.publish(new StatusRegistry.HostState(fabric.plan(1), true));
+        statusRegistry.publish(new StatusRegistry.LastReconcileResult(fabric.plan(1), true));
         statusRegistry.publish(new StatusRegistry.PeerPaths(paths, false));
         statusRegistry.publish(new StatusRegistry.TunnelHealthByPeer(healths));
         statusRegistry.publish(

@@ -52,7 +52,7 @@ class RemoteClusterMetricsTest {
         var inputs = set.snapshot(CONNECTOR);
         var status = new StatusRegistry();
         status.publish(new StatusRegistry.ViewAndPlan(set.view, inputs.plan()));
-        status.publish(new StatusRegistry.ServiceState(set.services, null, "", inputs));
+        status.publish(new StatusRegistry.ServiceRuleInputs(set.services, null, "", inputs));
         status.publish(
                 new StatusRegistry.RemoteClusterPaths(
                         new TreeMap<>(

@@ -13,9 +13,9 @@ import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.driver.ip.IpDriver;
 import io.selvedge.driver.ip.PathRouteDriver;
 import io.selvedge.driver.ip.ProbePodNamespace;
-import io.selvedge.driver.ipsec.CharonDaemon;
 import io.selvedge.driver.ipsec.CharonIpsec;
 import io.selvedge.driver.ipsec.CharonSettings;
+import io.selvedge.driver.ipsec.CharonSupervisor;
 import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.driver.ipsec.LocalIkeKeyPair;
 import io.selvedge.driver.nft.NftDriver;
@@ -73,7 +73,7 @@ class ClusterTunnelsNetnsIT {
         final ProbePodNamespace probe = new ProbePodNamespace(commands, host.name() + "-probe");
         final Queue<BooleanSupplier> mailbox = new ConcurrentLinkedQueue<>();
         final DriverOperationCounter ledger = new DriverOperationCounter();
-        final CharonDaemon charon;
+        final CharonSupervisor charon;
         final CharonIpsec ipsec;
         PathController paths;
         long tickedAt;
@@ -91,7 +91,7 @@ class ClusterTunnelsNetnsIT {
                             dir.resolve(cluster.name()),
                             Path.of("/usr/sbin/charon-systemd"),
                             List.of("ip", "netns", "exec", host.name()));
-            charon = new CharonDaemon(settings, EspBackend.AUTO);
+            charon = new CharonSupervisor(settings, EspBackend.AUTO);
             ipsec =
                     new CharonIpsec(
                             charon,

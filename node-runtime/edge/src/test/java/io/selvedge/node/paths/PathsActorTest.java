@@ -153,7 +153,7 @@ class PathsActorTest {
     void probesImmediatelyWhenPeerLeavesDirectPath() {
         establishDirectPath();
         assertThat(recheckedAddresses).isEmpty();
-        actor.tell(new PathsActor.RecheckPath(SmallFabric.subject(2)));
+        actor.tell(new PathsActor.ProbeDirectPath(SmallFabric.subject(2)));
         await().atMost(Duration.ofSeconds(3))
                 .until(() -> recheckedAddresses.contains(fabric.address(2)));
     }
@@ -195,7 +195,7 @@ class PathsActorTest {
         for (int i = 0; i < seconds; i++) {
             ManualTime.get(manual.system()).timePasses(Duration.ofSeconds(1));
             recheckedAddresses.clear();
-            actor.tell(new PathsActor.RecheckPath(SmallFabric.subject(2)));
+            actor.tell(new PathsActor.ProbeDirectPath(SmallFabric.subject(2)));
             await().atMost(TIMEOUT)
                     .pollInterval(Duration.ofMillis(1))
                     .until(() -> !recheckedAddresses.isEmpty());

@@ -20,7 +20,7 @@ import io.selvedge.model.TransportProtocol;
 import io.selvedge.node.core.NodeEffect;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.DriverOperationCounter;
-import io.selvedge.node.status.PolicyState.Mode;
+import io.selvedge.node.status.PolicyEnforcementState.Mode;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.plan.Plan;

@@ -68,7 +68,7 @@ class ReplicationActorTest {
         var connector = startNode(0);
         var edge = startNode(1);
         connect(connector, edge);
-        connector.actor().tell(new ReplicationActor.Publish(fabric.records()));
+        connector.actor().tell(new ReplicationActor.PublishAuthorityRecords(fabric.records()));
         await().atMost(TIMEOUT).until(() -> edge.hasCommunity("line"));
         await().atMost(TIMEOUT).until(() -> edge.statusRegistry().replication().cloudReachable());
         var gossiped = edge.statusRegistry().replication().gossipStats();
@@ -81,7 +81,7 @@ class ReplicationActorTest {
     @Test
     void keepsRecordsWhenActorRestarts() {
         var first = startNode(1);
-        first.actor().tell(new ReplicationActor.Publish(fabric.records()));
+        first.actor().tell(new ReplicationActor.PublishAuthorityRecords(fabric.records()));
         await().atMost(TIMEOUT).until(() -> first.hasCommunity("line"));
         kit.stop(first.actor());
         assertThat(startNode(1))
@@ -94,13 +94,13 @@ class ReplicationActorTest {
         var connector = startNode(0);
         var edge = startNode(1);
         connect(connector, edge);
-        connector.actor().tell(new ReplicationActor.Publish(fabric.records()));
-        connector.actor().tell(new ReplicationActor.Publish(policySnapshot("old")));
+        connector.actor().tell(new ReplicationActor.PublishAuthorityRecords(fabric.records()));
+        connector.actor().tell(new ReplicationActor.PublishAuthorityRecords(policySnapshot("old")));
         await().atMost(TIMEOUT).until(() -> edge.policies().get().snapshot() != null);
         var complete = edge.policies().get().snapshot();
 
         var index = policySnapshot("new").getLast();
-        connector.actor().tell(new ReplicationActor.Publish(List.of(index)));
+        connector.actor().tell(new ReplicationActor.PublishAuthorityRecords(List.of(index)));
         await().atMost(TIMEOUT).until(() -> edge.policies().get().updating());
         kit.stop(edge.actor());
         var restarted = startNode(1);
@@ -126,8 +126,9 @@ class ReplicationActorTest {
         impostor.actor().tell(new ReplicationActor.AddressAssigned(fabric.address(0)));
         edge.actor().tell(new ReplicationActor.UpdateReachablePeers(subjects(0)));
         impostor.actor().tell(new ReplicationActor.UpdateReachablePeers(subjects(1)));
-        impostor.actor().tell(new ReplicationActor.Publish(foreignFabric.records()));
-        connector.actor().tell(new ReplicationActor.Publish(fabric.records()));
+        impostor.actor()
+                .tell(new ReplicationActor.PublishAuthorityRecords(foreignFabric.records()));
+        connector.actor().tell(new ReplicationActor.PublishAuthorityRecords(fabric.records()));
         await().atMost(TIMEOUT)
                 .until(() -> impostor.hasCommunity("line") && connector.hasCommunity("line"));
         assertThat(edge.statusRegistry().replication().cloudReachable()).isFalse();

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.HostNetwork;
+import io.selvedge.plan.UnderlayPrefixesAndRoutes;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -66,8 +66,10 @@ class UnderlayAddressReaderTest {
                         UnderlayAddressReader.hostRoutes(routes, routesOfIpv6, Set.of("ipsec0"))
                                 .values())
                 .containsExactlyInAnyOrder(
-                        new HostNetwork.Router(IpAddress.parse("10.244.83.67"), "vxlan.calico"),
-                        new HostNetwork.Router(IpAddress.parse("fd44::7"), "vxlan-v6"));
+                        new UnderlayPrefixesAndRoutes.Router(
+                                IpAddress.parse("10.244.83.67"), "vxlan.calico"),
+                        new UnderlayPrefixesAndRoutes.Router(
+                                IpAddress.parse("fd44::7"), "vxlan-v6"));
     }
 
     private static String route(String to, String via, String flags, String device) {

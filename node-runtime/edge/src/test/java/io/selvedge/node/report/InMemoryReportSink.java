@@ -70,7 +70,7 @@ public final class InMemoryReportSink implements ReportSink {
         return CompletableFuture.completedFuture(next.receipt(message));
     }
 
-    private void append(Subject node, long epoch, ReceivedReportTracker.Accepted taken) {
+    private void append(Subject node, long epoch, ReceivedReportTracker.BatchAcceptResult taken) {
         if (taken.missing() != null) {
             journal.add(new SequenceGap(node, epoch, taken.missing()));
         }

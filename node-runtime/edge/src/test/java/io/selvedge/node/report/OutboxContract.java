@@ -5,7 +5,7 @@ package io.selvedge.node.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.disk.InMemoryFileStorage;
-import io.selvedge.model.Report.Gap;
+import io.selvedge.model.Report.LostReportsPlaceholder;
 import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.report.OutboxSettings;
 import java.io.IOException;
@@ -69,7 +69,7 @@ public abstract class OutboxContract {
         }
         harness.settle();
         assertThat(harness.verifyJournal()).isZero();
-        assertThat(harness.inGaps(Gap.LossCause.NO_ROOM)).isZero();
+        assertThat(harness.inGaps(LostReportsPlaceholder.LossCause.NO_ROOM)).isZero();
     }
 
     @Property(tries = 100)
@@ -87,7 +87,7 @@ public abstract class OutboxContract {
         }
         harness.settle();
         assertThat(harness.verifyJournal())
-                .isLessThanOrEqualTo(harness.inGaps(Gap.LossCause.NO_ROOM));
+                .isLessThanOrEqualTo(harness.inGaps(LostReportsPlaceholder.LossCause.NO_ROOM));
     }
 
     @Property(tries = 150)
@@ -123,8 +123,9 @@ public abstract class OutboxContract {
         assertThat(harness.journaled()).isZero();
         harness.heal();
         harness.settle();
-        assertThat(harness.verifyJournal()).isEqualTo(harness.inGaps(Gap.LossCause.NO_ROOM));
-        assertThat(harness.inGaps(Gap.LossCause.NO_ROOM)).isBetween(100L, 399L);
+        assertThat(harness.verifyJournal())
+                .isEqualTo(harness.inGaps(LostReportsPlaceholder.LossCause.NO_ROOM));
+        assertThat(harness.inGaps(LostReportsPlaceholder.LossCause.NO_ROOM)).isBetween(100L, 399L);
     }
 
     /**

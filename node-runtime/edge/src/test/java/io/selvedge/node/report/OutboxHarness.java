@@ -9,7 +9,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Report;
-import io.selvedge.model.Report.Gap;
+import io.selvedge.model.Report.LostReportsPlaceholder;
 import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.model.ReportCause;
@@ -245,14 +245,14 @@ public final class OutboxHarness {
             epoch = entry.epoch();
             number = entry.number() + entry.timestamped().report().numbers() - 1;
             last = entry.timestamped().hlc();
-            if (entry.timestamped().report() instanceof Gap gap) {
+            if (entry.timestamped().report() instanceof LostReportsPlaceholder gap) {
                 gaps += gap.numbers();
             } else {
                 assertThat(seen.add(number(entry.timestamped().report()))).as("%s", entry).isTrue();
             }
         }
         long missing = durable.keySet().stream().filter(each -> !seen.contains(each)).count();
-        if (inGaps(Gap.LossCause.DISK)
+        if (inGaps(LostReportsPlaceholder.LossCause.DISK)
                 == 0) { // after a disk failure, the number of lost reports is
             // unknown
             assertThat(missing)
@@ -268,10 +268,11 @@ public final class OutboxHarness {
     }
 
     /** Returns the number of reports that the journaled gaps with the given reason cover. */
-    long inGaps(Gap.LossCause reason) {
+    long inGaps(LostReportsPlaceholder.LossCause reason) {
         return destination.journal().stream()
                 .map(each -> ((InMemoryReportSink.Entry) each).timestamped().report())
-                .filter(report -> report instanceof Gap gap && gap.reason() == reason)
+                .filter(report ->
+                        report instanceof LostReportsPlaceholder gap && gap.reason() == reason)
                 .mapToLong(Report::numbers)
                 .sum();
     }

@@ -91,7 +91,10 @@ class ReportGatewayActorTest {
                 new TimestampedReport(
                         NOW,
                         HybridTimestamp.ZERO,
-                        new Report.Gap(Report.Gap.LossCause.DISK, 1, HybridTimestamp.ZERO));
+                        new Report.LostReportsPlaceholder(
+                                Report.LostReportsPlaceholder.LossCause.DISK,
+                                1,
+                                HybridTimestamp.ZERO));
         var batch = new ReportMessage.Batch(1, 1, 1, Collections.nCopies(2_000, report));
 
         for (int sent = 1; sent <= 5; sent++) {

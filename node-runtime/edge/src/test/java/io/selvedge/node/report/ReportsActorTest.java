@@ -76,7 +76,10 @@ class ReportsActorTest {
         var second = edge(disk, fabric.signer(1));
         partitioned.set(false);
         nodes.advanceUntil(() -> journaledCount() == 50 && second.isEmpty());
-        assertThat(journaled().stream().filter(report -> report instanceof Report.Gap)).isEmpty();
+        assertThat(
+                        journaled().stream()
+                                .filter(report -> report instanceof Report.LostReportsPlaceholder))
+                .isEmpty();
     }
 
     @Test
@@ -124,9 +127,9 @@ class ReportsActorTest {
                 framed(body(1, 1, 7, -1)),
                 framed(body(1, -1, Long.MIN_VALUE, Long.MAX_VALUE)),
                 framed(body(3, 1, Long.MAX_VALUE)),
-                lines(head, new OutboxLine.Entry(1, 900, report)),
+                lines(head, new OutboxLine.ReportLine(1, 900, report)),
                 lines(head, new OutboxLine.Acknowledged(1, 900)),
-                lines(head, new OutboxLine.Entry(1, Long.MAX_VALUE, report)));
+                lines(head, new OutboxLine.ReportLine(1, Long.MAX_VALUE, report)));
     }
 
     @ParameterizedTest
@@ -147,7 +150,7 @@ class ReportsActorTest {
                                         && part.equals("outbox")
                                         && !resolved));
         assertThat(journaled())
-                .filteredOn(Report.Gap.class::isInstance)
+                .filteredOn(Report.LostReportsPlaceholder.class::isInstance)
                 .as("gaps only indicate that a report may be missing")
                 .allMatch(gap -> gap.numbers() == 1);
     }

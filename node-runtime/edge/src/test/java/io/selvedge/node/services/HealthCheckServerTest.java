@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.node.status.ActiveProblems;
-import io.selvedge.plan.service.ServicePlanner.HealthCheck;
+import io.selvedge.plan.service.ServicePlanner.HealthCheckResponse;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -28,16 +28,16 @@ class HealthCheckServerTest {
             int port;
             try (var other = new ServerSocket(0)) {
                 port = other.getLocalPort();
-                server.update(List.of(new HealthCheck("shop/till", port, 2)));
+                server.update(List.of(new HealthCheckResponse("shop/till", port, 2)));
                 assertThat(problems.get(HealthCheckServer.COMPONENT))
                         .asString()
                         .contains("healthCheckNodePort " + port + " of Service shop/till");
             }
-            server.update(List.of(new HealthCheck("shop/till", port, 2)));
+            server.update(List.of(new HealthCheckResponse("shop/till", port, 2)));
             assertThat(problems.all()).isEmpty();
             assertThat(get(port)).startsWith("HTTP/1.1 200 OK").endsWith("\"localEndpoints\":2}");
 
-            server.update(List.of(new HealthCheck("shop/till", port, 0)));
+            server.update(List.of(new HealthCheckResponse("shop/till", port, 0)));
             var idle = new ArrayList<Socket>();
             for (int i = 0; i <= HealthCheckServer.MAX_CONNECTIONS; i++) {
                 idle.add(new Socket(InetAddress.getLoopbackAddress(), port));

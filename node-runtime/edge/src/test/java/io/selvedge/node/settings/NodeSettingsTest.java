@@ -40,7 +40,7 @@ class NodeSettingsTest {
                                 "cni0",
                                 Path.of("/var/lib/cni/networks"),
                                 "selvedge-probe",
-                                new NodeSettings.Reconcile(
+                                new NodeSettings.ReconcileSettings(
                                         Duration.ofSeconds(30),
                                         Backoff.between(
                                                 Duration.ofMillis(500), Duration.ofSeconds(30))),

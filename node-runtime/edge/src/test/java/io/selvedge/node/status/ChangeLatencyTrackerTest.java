@@ -88,7 +88,7 @@ class ChangeLatencyTrackerTest {
     void statusRegistryWaitsForTunnelsOfLatestPlan() {
         var fabric = new SmallFabric("127.0.87.0/24", 2);
         var statusRegistry = new StatusRegistry();
-        statusRegistry.publish(new StatusRegistry.HostState(fabric.plan(1), true));
+        statusRegistry.publish(new StatusRegistry.LastReconcileResult(fabric.plan(1), true));
         statusRegistry.publish(
                 new StatusRegistry.TunnelHealthByPeer(
                         new TreeMap<>(

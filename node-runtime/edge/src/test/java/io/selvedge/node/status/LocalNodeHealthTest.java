@@ -111,7 +111,7 @@ class LocalNodeHealthTest {
                             PeerPath.Details.NONE));
         }
         status.publish(new StatusRegistry.ViewAndPlan(fabric.view(), plan));
-        status.publish(new StatusRegistry.HostState(plan, true));
+        status.publish(new StatusRegistry.LastReconcileResult(plan, true));
         status.publish(new StatusRegistry.PeerPaths(paths, true));
         status.publish(new StatusRegistry.TunnelHealthByPeer(tunnels));
         return LocalNodeHealth.of(status);

@@ -20,7 +20,7 @@ class StatusRegistryTest {
         var fabric = new SmallFabric("127.0.89.0/24", 2);
         var statusRegistry = new StatusRegistry();
         var emptyPlan = fabric.plan(UNKNOWN_NODE);
-        statusRegistry.publish(new StatusRegistry.HostState(emptyPlan, true));
+        statusRegistry.publish(new StatusRegistry.LastReconcileResult(emptyPlan, true));
 
         statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), emptyPlan));
 

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.selvedge.disk.InMemoryFileStorage;
 import io.selvedge.node.store.RecordStoreFileName.Kind;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -230,9 +230,9 @@ class FileRecordStoreTest {
         var conflicting = List.of(record(1, 1, 500), record(1, 1, 501), record(1, 1, 502));
         append(conflicting);
 
-        var loaded = new RecordSet(load().records());
+        var loaded = new IndexedRecordSet(load().records());
 
-        assertThat(loaded).isEqualTo(new RecordSet(conflicting));
+        assertThat(loaded).isEqualTo(new IndexedRecordSet(conflicting));
         assertThat(loaded.equivocations()).hasSize(1);
     }
 

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.disk.InMemoryFileStorage;
 import io.selvedge.model.Bytes;
-import io.selvedge.replication.index.RecordSet;
+import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ final class StoreWorkload {
      * The possible contents of the store, oldest first. An interrupted operation leaves more than
      * one possibility.
      */
-    private List<RecordSet> possible = List.of(new RecordSet());
+    private List<IndexedRecordSet> possible = List.of(new IndexedRecordSet());
 
     private int failures;
 
@@ -83,8 +83,8 @@ final class StoreWorkload {
         }
     }
 
-    private static RecordSet contents(FileRecordStore file) {
-        return new RecordSet(file.load().records());
+    private static IndexedRecordSet contents(FileRecordStore file) {
+        return new IndexedRecordSet(file.load().records());
     }
 
     private void append(FileRecordStore file) throws IOException {
@@ -96,7 +96,7 @@ final class StoreWorkload {
                                         random.nextInt(1, 30),
                                         random.nextInt(500, 502)))
                         .toList();
-        var steps = new ArrayList<RecordSet>();
+        var steps = new ArrayList<IndexedRecordSet>();
         steps.add(possible.getFirst());
         for (var record : records) {
             var next = steps.getLast().copy();
@@ -114,7 +114,7 @@ final class StoreWorkload {
     private void drop(FileRecordStore file) throws IOException {
         var records = new ArrayList<SignedRecord>(possible.getFirst().records());
         records.removeIf(_ -> random.nextInt(3) > 0);
-        var steps = new ArrayList<RecordSet>();
+        var steps = new ArrayList<IndexedRecordSet>();
         steps.add(possible.getFirst());
         for (var record : records) {
             var next = steps.getLast().copy();
@@ -137,7 +137,7 @@ final class StoreWorkload {
      * Runs an operation and updates the possible contents: any of the steps if the operation fails
      * or crashes, and only the last step if the operation succeeds.
      */
-    private void runTracked(List<RecordSet> steps, Operation operation) {
+    private void runTracked(List<IndexedRecordSet> steps, Operation operation) {
         possible = steps;
         try {
             operation.run();

@@ -5,7 +5,7 @@ package io.selvedge.node.testing;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgePolicy;
+import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
 import io.selvedge.model.IpAddress;
@@ -205,7 +205,7 @@ public final class SmallFabric {
                 keys.get(node).recordKey(),
                 ikeKeys.get(node).ikeKey(),
                 Bytes.EMPTY,
-                CloudToEdgePolicy.PODS_ONLY,
+                CloudToEdgeAccess.PODS_ONLY,
                 0);
     }
 

@@ -17,7 +17,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
-import io.selvedge.plan.policy.PolicyChange;
+import io.selvedge.plan.policy.CompiledPolicyDelta;
 import io.selvedge.plan.policy.PolicyResource;
 import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
 import java.io.IOException;
@@ -158,7 +158,7 @@ public final class NftPolicyTable implements PolicyTable {
     }
 
     @Override
-    public int change(PolicyChange change) throws IOException {
+    public int change(CompiledPolicyDelta change) throws IOException {
         var current = translator;
         if (current == null) {
             throw new IOException(
@@ -344,7 +344,7 @@ public final class NftPolicyTable implements PolicyTable {
                         .put(
                                 name,
                                 chain.comments().stream()
-                                        .map(comment -> new PolicyRule(comment, Bytes.EMPTY))
+                                        .map(comment -> new EncodedNftRule(comment, Bytes.EMPTY))
                                         .toList());
             }
         }

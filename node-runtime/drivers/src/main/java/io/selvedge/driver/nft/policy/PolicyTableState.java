@@ -21,7 +21,8 @@ import java.util.Set;
  * @param chains the rules of each chain, by name
  * @param sets the elements of each set or map, by name
  */
-record PolicyTableState(Map<String, List<PolicyRule>> chains, Map<String, Set<NftElement>> sets) {
+record PolicyTableState(
+        Map<String, List<EncodedNftRule>> chains, Map<String, Set<NftElement>> sets) {
     private static final int DEVICE_NAME_BYTES = 16;
 
     PolicyTableState() {
@@ -104,8 +105,8 @@ record PolicyTableState(Map<String, List<PolicyRule>> chains, Map<String, Set<Nf
         }
     }
 
-    private static List<String> comments(List<PolicyRule> rules) {
-        return rules.stream().map(PolicyRule::comment).toList();
+    private static List<String> comments(List<EncodedNftRule> rules) {
+        return rules.stream().map(EncodedNftRule::comment).toList();
     }
 
     private static <T> List<T> minus(Set<T> all, Set<T> excluded) {

@@ -5,7 +5,7 @@ package io.selvedge.driver.nft.policy;
 import io.selvedge.driver.nft.NftElement;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.NftTransaction;
-import io.selvedge.driver.nft.policy.PolicyRule.Condition;
+import io.selvedge.driver.nft.policy.EncodedNftRule.MatchExpressions;
 import io.selvedge.driver.nft.policy.PolicyTableState.SetType;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
@@ -21,8 +21,8 @@ import io.selvedge.plan.policy.PolicyResource.ChainRule;
 import io.selvedge.plan.policy.PolicyResource.CidrElement;
 import io.selvedge.plan.policy.PolicyResource.Hook;
 import io.selvedge.plan.policy.PolicyResource.Match;
-import io.selvedge.plan.policy.PolicyResource.PodChain;
-import io.selvedge.plan.policy.PolicyResource.PortElement;
+import io.selvedge.plan.policy.PolicyResource.NamedPortSetElement;
+import io.selvedge.plan.policy.PolicyResource.PodChainBinding;
 import io.selvedge.plan.policy.PolicyResource.Verdict;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -60,7 +60,7 @@ final class PolicyTranslator {
     private final Map<IpAddress, List<PolicyResource>> pods = new HashMap<>();
 
     /** The number of uses of each set, and of each object that several resources can need. */
-    private final Map<TableObject, Integer> references = new HashMap<>();
+    private final Map<TableDelta, Integer> references = new HashMap<>();
 
     /** The number of pod chains, which is zero while no pod is isolated. */
     private int podChains;
@@ -72,13 +72,13 @@ final class PolicyTranslator {
     record TableChange(
             Map<NftTableName, PolicyTableState> from, Map<NftTableName, PolicyTableState> to) {}
 
-    private sealed interface TableObject {}
+    private sealed interface TableDelta {}
 
-    private record NamedSet(NftTableName family, String name) implements TableObject {}
+    private record NamedSet(NftTableName family, String name) implements TableDelta {}
 
-    private record SharedElement(NamedSet set, NftElement element) implements TableObject {}
+    private record SharedSetElement(NamedSet set, NftElement element) implements TableDelta {}
 
-    private record EntryChain(String name) implements TableObject {}
+    private record EntryChain(String name) implements TableDelta {}
 
     /** Creates a translator for the address families of the pod CIDRs and of the given pods. */
     PolicyTranslator(PolicyFixedRules fixed, Collection<PolicyResource> all) {
@@ -123,10 +123,10 @@ final class PolicyTranslator {
         var existed = new HashMap<NamedSet, Boolean>();
 
         boolean isolatedBefore = podChains > 0;
-        var from = new ObjectCollector(-1, existed);
+        var from = new TableDeltaCollector(-1, existed);
         addresses.forEach(from::collectPod);
         removed.forEach(from::collect);
-        var to = new ObjectCollector(1, existed);
+        var to = new TableDeltaCollector(1, existed);
         added.forEach(to::collect);
         addresses.forEach(to::collectPod);
         existed.forEach((set, existedBefore) -> {
@@ -148,8 +148,9 @@ final class PolicyTranslator {
         return new TableChange(from.tables, to.tables);
     }
 
-    private static Map<String, List<PolicyRule>> baseChains(NftTableName family, boolean isolated) {
-        var chains = new HashMap<String, List<PolicyRule>>();
+    private static Map<String, List<EncodedNftRule>> baseChains(
+            NftTableName family, boolean isolated) {
+        var chains = new HashMap<String, List<EncodedNftRule>>();
         PolicyFixedRules.jumps(family, isolated)
                 .forEach((chain, targets) ->
                         chains.put(chain, targets.stream().map(PolicyTranslator::jump).toList()));
@@ -159,21 +160,21 @@ final class PolicyTranslator {
     /** Returns whether the port filter has an open port with this device name. */
     boolean isOpen(NftElement port) {
         var set = new NamedSet(NftTableName.POLICY_BRIDGE, OPEN_PORTS);
-        return references.containsKey(new SharedElement(set, port));
+        return references.containsKey(new SharedSetElement(set, port));
     }
 
     private static Stream<IpAddress> localAddresses(Stream<PolicyResource> resources) {
         return resources.mapMulti((resource, addresses) -> {
             if (resource instanceof AllowedBridgePort port) {
                 addresses.accept(port.address());
-            } else if (resource instanceof PodChain pod) {
+            } else if (resource instanceof PodChainBinding pod) {
                 addresses.accept(pod.address());
             }
         });
     }
 
     /** Adds or removes a reference, and returns whether it is the first or was the last. */
-    private boolean count(TableObject object, int sign) {
+    private boolean count(TableDelta object, int sign) {
         int count = references.merge(object, sign, Integer::sum);
         if (count == 0) {
             references.remove(object);
@@ -182,7 +183,7 @@ final class PolicyTranslator {
     }
 
     /** Collects the objects that a change removes (sign -1) or adds (sign +1). */
-    private final class ObjectCollector {
+    private final class TableDeltaCollector {
         private final Map<NftTableName, PolicyTableState> tables =
                 new EnumMap<>(NftTableName.class);
         private final int sign;
@@ -190,7 +191,7 @@ final class PolicyTranslator {
         /** Whether each set that the change affects existed before the change. */
         private final Map<NamedSet, Boolean> existed;
 
-        ObjectCollector(int sign, Map<NamedSet, Boolean> existed) {
+        TableDeltaCollector(int sign, Map<NamedSet, Boolean> existed) {
             this.sign = sign;
             this.existed = existed;
             fixed.families().forEach(family -> tables.put(family, new PolicyTableState()));
@@ -199,7 +200,7 @@ final class PolicyTranslator {
         void collect(PolicyResource resource) {
             switch (resource) {
                 case AllowedBridgePort port -> updatePod(port.address(), port);
-                case PodChain pod -> {
+                case PodChainBinding pod -> {
                     podChains += sign;
                     updatePod(pod.address(), pod);
                 }
@@ -211,10 +212,11 @@ final class PolicyTranslator {
                 case CidrElement(var set, var cidr) ->
                         addUnique(
                                 SetType.CIDRS.nftName(set, cidr.isV6()), NftElement.interval(cidr));
-                case PortElement(var set, var address, var protocol, int port) ->
+                case NamedPortSetElement(var set, var address, var protocol, int port) ->
                         addUnique(
                                 SetType.PORTS.nftName(set, address.isV6()),
-                                NftElement.of(address.bytes(), PolicyRule.portKey(protocol, port)));
+                                NftElement.of(
+                                        address.bytes(), EncodedNftRule.portKey(protocol, port)));
             }
         }
 
@@ -232,7 +234,7 @@ final class PolicyTranslator {
             var resources = pods.getOrDefault(address, List.of());
             var hooks = EnumSet.noneOf(Hook.class);
             for (var resource : resources) {
-                if (resource instanceof PodChain pod) {
+                if (resource instanceof PodChainBinding pod) {
                     hooks.add(pod.hook());
                     addPodChain(pod);
                 }
@@ -256,7 +258,7 @@ final class PolicyTranslator {
         }
 
         /** Maps a pod to an entry chain, which applies the exemptions before the pod's chain. */
-        private void addPodChain(PodChain pod) {
+        private void addPodChain(PodChainBinding pod) {
             var hook = pod.hook().name().toLowerCase(Locale.ROOT);
             var address = pod.address().bytes();
             int version = version(pod.address());
@@ -305,7 +307,7 @@ final class PolicyTranslator {
 
         private void addShared(NftTableName family, String name, NftElement element) {
             var set = new NamedSet(family, name);
-            if (count(new SharedElement(set, element), sign)) {
+            if (count(new SharedSetElement(set, element), sign)) {
                 use(set);
                 elements(set).add(element);
             }
@@ -339,8 +341,8 @@ final class PolicyTranslator {
         return address.isV6() ? 6 : 4;
     }
 
-    private static PolicyRule jump(String chain) {
-        return PolicyRule.of(List.of(), NftTransaction.JUMP, chain);
+    private static EncodedNftRule jump(String chain) {
+        return EncodedNftRule.of(List.of(), NftTransaction.JUMP, chain);
     }
 
     /**
@@ -348,12 +350,13 @@ final class PolicyTranslator {
      *
      * @param sets receives the sets to which the rules refer, with the elements of constant sets
      */
-    private List<PolicyRule> translate(Chain chain, Map<String, Set<NftElement>> sets) {
-        var rules = new ArrayList<PolicyRule>();
+    private List<EncodedNftRule> translate(Chain chain, Map<String, Set<NftElement>> sets) {
+        var rules = new ArrayList<EncodedNftRule>();
         for (var rule : chain.rules()) {
-            boolean anyFamily = rule.matches().stream().allMatch(Match.PortRange.class::isInstance);
+            boolean anyFamily =
+                    rule.matches().stream().allMatch(Match.PortRangeMatch.class::isInstance);
             for (boolean v6 : anyFamily ? List.of(false) : ipFamilies) {
-                List<List<Condition>> variants = List.of(List.of());
+                List<List<MatchExpressions>> variants = List.of(List.of());
                 for (var match : rule.matches()) {
                     variants = combine(variants, alternatives(match, v6, sets));
                 }
@@ -363,9 +366,9 @@ final class PolicyTranslator {
         return rules;
     }
 
-    private static List<List<Condition>> combine(
-            List<List<Condition>> variants, List<Condition> alternatives) {
-        var combined = new ArrayList<List<Condition>>();
+    private static List<List<MatchExpressions>> combine(
+            List<List<MatchExpressions>> variants, List<MatchExpressions> alternatives) {
+        var combined = new ArrayList<List<MatchExpressions>>();
         for (var variant : variants) {
             for (var next : alternatives) {
                 combined.add(Stream.concat(variant.stream(), Stream.of(next)).toList());
@@ -374,18 +377,18 @@ final class PolicyTranslator {
         return combined;
     }
 
-    private static List<Condition> alternatives(
+    private static List<MatchExpressions> alternatives(
             Match match, boolean v6, Map<String, Set<NftElement>> sets) {
         return switch (match) {
-            case Match.Address(var side, var set, boolean negated) -> {
+            case Match.AddressSetMatch(var side, var set, boolean negated) -> {
                 var name = declare(SetType.ADDRESSES.nftName(set, v6), sets);
-                yield List.of(PolicyRule.address(side, v6, name, negated));
+                yield List.of(EncodedNftRule.address(side, v6, name, negated));
             }
-            case Match.CidrSet(var side, var set) -> {
+            case Match.CidrSetMatch(var side, var set) -> {
                 var name = declare(SetType.CIDRS.nftName(set, v6), sets);
-                yield List.of(PolicyRule.address(side, v6, name, false));
+                yield List.of(EncodedNftRule.address(side, v6, name, false));
             }
-            case Match.Cidrs(var side, var all) -> {
+            case Match.CidrListMatch(var side, var all) -> {
                 var cidrs = Cidr.merged(all.stream().filter(each -> each.isV6() == v6).toList());
                 if (cidrs.isEmpty()) {
                     yield List.of();
@@ -395,15 +398,15 @@ final class PolicyTranslator {
                 var name = SetType.CIDRS.nftName("block." + digest, v6);
                 sets.put(
                         name, cidrs.stream().map(NftElement::interval).collect(Collectors.toSet()));
-                yield List.of(PolicyRule.address(side, v6, name, false));
+                yield List.of(EncodedNftRule.address(side, v6, name, false));
             }
-            case Match.PortRange(var protocol, int first, int last) ->
-                    List.of(PolicyRule.portRange(protocol, first, last));
-            case Match.DestinationTranslated() -> List.of(PolicyRule.translated());
-            case Match.PortSet(var set) -> {
+            case Match.PortRangeMatch(var protocol, int first, int last) ->
+                    List.of(EncodedNftRule.portRange(protocol, first, last));
+            case Match.DnatMatch() -> List.of(EncodedNftRule.translated());
+            case Match.NamedPortSetMatch(var set) -> {
                 var name = declare(SetType.PORTS.nftName(set, v6), sets);
                 yield Stream.of(TransportProtocol.values())
-                        .map(protocol -> PolicyRule.portSet(protocol, v6, name))
+                        .map(protocol -> EncodedNftRule.portSet(protocol, v6, name))
                         .toList();
             }
         };
@@ -414,20 +417,20 @@ final class PolicyTranslator {
         return set;
     }
 
-    private static PolicyRule encode(List<Condition> conditions, ChainRule rule) {
+    private static EncodedNftRule encode(List<MatchExpressions> conditions, ChainRule rule) {
         return switch (rule.verdict()) {
-            case Verdict.Accept() -> PolicyRule.of(conditions, NftTransaction.ACCEPT, "");
+            case Verdict.Accept() -> EncodedNftRule.of(conditions, NftTransaction.ACCEPT, "");
             case Verdict.Drop(var direction) ->
-                    PolicyRule.of(
+                    EncodedNftRule.of(
                             conditions,
                             NftTransaction.GOTO,
                             direction == Direction.INGRESS
                                     ? PolicyFixedRules.DROP_INGRESS
                                     : PolicyFixedRules.DROP_EGRESS);
             case Verdict.Jump(var chain) ->
-                    PolicyRule.of(conditions, NftTransaction.JUMP, CHAIN_PREFIX + chain);
+                    EncodedNftRule.of(conditions, NftTransaction.JUMP, CHAIN_PREFIX + chain);
             case Verdict.Goto(var chain) ->
-                    PolicyRule.of(conditions, NftTransaction.GOTO, CHAIN_PREFIX + chain);
+                    EncodedNftRule.of(conditions, NftTransaction.GOTO, CHAIN_PREFIX + chain);
         };
     }
 }

@@ -26,7 +26,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.TransportProtocol;
-import io.selvedge.plan.policy.PolicyChange;
+import io.selvedge.plan.policy.CompiledPolicyDelta;
 import io.selvedge.plan.policy.PolicyCompiler;
 import io.selvedge.plan.policy.PolicyResource;
 import io.selvedge.plan.policy.PolicyResource.AddressElement;
@@ -37,8 +37,8 @@ import io.selvedge.plan.policy.PolicyResource.CidrElement;
 import io.selvedge.plan.policy.PolicyResource.ConnectionSide;
 import io.selvedge.plan.policy.PolicyResource.Hook;
 import io.selvedge.plan.policy.PolicyResource.Match;
-import io.selvedge.plan.policy.PolicyResource.PodChain;
-import io.selvedge.plan.policy.PolicyResource.PortElement;
+import io.selvedge.plan.policy.PolicyResource.NamedPortSetElement;
+import io.selvedge.plan.policy.PolicyResource.PodChainBinding;
 import io.selvedge.plan.policy.PolicyResource.Verdict;
 import io.selvedge.plan.policy.RandomPolicyWorld;
 import io.selvedge.plan.service.DnsFallbackPlan;
@@ -150,7 +150,7 @@ class PolicyTableNetnsIT {
                 world.mutate();
                 var compiled = compiler.update(world.inputs());
                 var change =
-                        new PolicyChange(
+                        new CompiledPolicyDelta(
                                 withoutPorts(compiled.removed()), withoutPorts(compiled.added()));
                 expected.change(change);
                 table.change(change);
@@ -197,7 +197,7 @@ class PolicyTableNetnsIT {
                 isolate(
                         server,
                         Hook.INGRESS,
-                        allow(new Match.Address(ConnectionSide.CLIENT, "a", false))));
+                        allow(new Match.AddressSetMatch(ConnectionSide.CLIENT, "a", false))));
         all.addAll(isolate(server, Hook.EGRESS));
         clients.forEach(client -> all.add(new AddressElement("a", client)));
         sync(all);
@@ -211,7 +211,7 @@ class PolicyTableNetnsIT {
         }
 
         table.change(
-                new PolicyChange(
+                new CompiledPolicyDelta(
                         List.of(
                                 new AddressElement("a", pod(3, v6)),
                                 new AddressElement("a", remote(v6))),
@@ -240,7 +240,7 @@ class PolicyTableNetnsIT {
                 "table %s proxy { chain pre { type nat hook prerouting priority dstnat; %1$s daddr %s dnat to %s; }; }\n"
                         .formatted(v6 ? "ip6" : "ip", service, remote(v6)));
         var all = openPorts(2);
-        all.addAll(isolate(client, Hook.EGRESS, allow(new Match.DestinationTranslated())));
+        all.addAll(isolate(client, Hook.EGRESS, allow(new Match.DnatMatch())));
         sync(all);
 
         assertThat(connects(client, remote(v6))).isFalse();
@@ -258,7 +258,7 @@ class PolicyTableNetnsIT {
         var isolated = pod(2, v6);
         var other = pod(3, v6);
         var all = openPorts(2, 3, 4);
-        all.addAll(isolate(isolated, Hook.INGRESS, allow(new Match.PortRange(UDP, 53, 53))));
+        all.addAll(isolate(isolated, Hook.INGRESS, allow(new Match.PortRangeMatch(UDP, 53, 53))));
         all.addAll(isolate(isolated, Hook.EGRESS));
         sync(all);
 
@@ -355,7 +355,7 @@ class PolicyTableNetnsIT {
         assertThat(sendsFrom(2, mac(5))).isTrue();
         assertThat(sendsFrom(4, mac(7))).isTrue();
 
-        table.change(new PolicyChange(List.of(), List.of(openPortWithMac(5))));
+        table.change(new CompiledPolicyDelta(List.of(), List.of(openPortWithMac(5))));
         wires.exec("ip link set wire%d address 02:00:00:00:00:07".formatted(PROBE));
         assertThat(table.isUntouched()).isTrue();
 
@@ -382,13 +382,13 @@ class PolicyTableNetnsIT {
         assertThat(receivers(UPLINK, mac(GATEWAY), udp(remote(v6), 80, reused, 9))).isEmpty();
         assertThat(table.droppedPackets().get(DropReason.CLOSED_PORT)).isPositive();
 
-        table.change(new PolicyChange(openPorts(2), List.of()));
+        table.change(new CompiledPolicyDelta(openPorts(2), List.of()));
         assertThat(node.exec("nft list table bridge selvedge-policy")).doesNotContain("veth2");
         assertThat(receivers(5, BROADCAST, announcement(mac(5), reused, reused))).contains(3);
         table.forgetConnections(List.of(reused));
         var added = isolate(reused, Hook.INGRESS);
         added.add(new AllowedBridgePort("veth5", reused, Bytes.EMPTY));
-        table.change(new PolicyChange(List.of(), added));
+        table.change(new CompiledPolicyDelta(List.of(), added));
 
         assertThat(node.exec("ip neighbor show " + reused)).doesNotContain("02:00:00:00:00:02");
         node.exec("ip neighbor replace " + reused + " lladdr 02:00:00:00:00:05 dev cni0");
@@ -404,7 +404,10 @@ class PolicyTableNetnsIT {
         all.addAll(isolate(pod(2, v6), Hook.INGRESS));
         all.addAll(isolate(pod(2, v6), Hook.EGRESS));
         all.addAll(
-                isolate(pod(2, v6), Hook.EGRESS_TO_NODE, allow(new Match.PortRange(TCP, 53, 53))));
+                isolate(
+                        pod(2, v6),
+                        Hook.EGRESS_TO_NODE,
+                        allow(new Match.PortRangeMatch(TCP, 53, 53))));
         sync(all);
 
         for (int port : List.of(53, 80)) {
@@ -455,10 +458,10 @@ class PolicyTableNetnsIT {
                 .containsOnlyOnce("hook forward")
                 .doesNotContainPattern("jump \\w+_rules");
 
-        table.change(new PolicyChange(List.of(), isolation));
+        table.change(new CompiledPolicyDelta(List.of(), isolation));
         assertThat(connects(remote(false), server)).isFalse();
 
-        table.change(new PolicyChange(isolation, List.of()));
+        table.change(new CompiledPolicyDelta(isolation, List.of()));
         assertThat(connects(remote(false), server)).isTrue();
         assertThat(connects(pod(4, false), remote(false))).as("a closed port").isFalse();
         assertThat(node.exec("nft -s list table inet selvedge-policy")).isEqualTo(withoutIsolation);
@@ -486,14 +489,14 @@ class PolicyTableNetnsIT {
                         server,
                         Hook.INGRESS,
                         allow(
-                                new Match.CidrSet(ConnectionSide.CLIENT, "c"),
-                                new Match.PortSet("p")),
+                                new Match.CidrSetMatch(ConnectionSide.CLIENT, "c"),
+                                new Match.NamedPortSetMatch("p")),
                         allow(
-                                new Match.Cidrs(
+                                new Match.CidrListMatch(
                                         ConnectionSide.CLIENT,
                                         List.of(Cidr.parse("0.0.0.0/0"), Cidr.parse("::/0"))),
-                                new Match.PortRange(TCP, 70, 90))));
-        all.add(new PortElement("p", server, UDP, 80));
+                                new Match.PortRangeMatch(TCP, 70, 90))));
+        all.add(new NamedPortSetElement("p", server, UDP, 80));
         Stream.of("10.244.2.0/24", "10.244.3.0/24", "224.0.0.0/3")
                 .forEach(cidr -> all.add(new CidrElement("c", Cidr.parse(cidr))));
         sync(all);
@@ -537,7 +540,7 @@ class PolicyTableNetnsIT {
             sync(openPorts(2));
 
             node.exec("nft add table ip other");
-            table.change(new PolicyChange(List.of(), openPorts(3)));
+            table.change(new CompiledPolicyDelta(List.of(), openPorts(3)));
             assertThat(table.isUntouched()).isTrue();
 
             touched.drainPermits();
@@ -586,7 +589,7 @@ class PolicyTableNetnsIT {
         assertThat(connects(pod, pod(3, false))).isTrue();
         assertThat(node.exec("nft list tables")).isEmpty();
         assertThat(table.isEnforcing()).isFalse();
-        assertThatThrownBy(() -> table.change(new PolicyChange(List.of(), openPorts(2))))
+        assertThatThrownBy(() -> table.change(new CompiledPolicyDelta(List.of(), openPorts(2))))
                 .hasMessageContaining("not been synchronized");
     }
 
@@ -635,7 +638,7 @@ class PolicyTableNetnsIT {
     @Test
     void addressFamilyGetsRulesOnlyOnceItHasPods() throws IOException {
         var onlyV4 = CIDRS.subList(0, 1);
-        var fromClients = allow(new Match.Address(ConnectionSide.CLIENT, "clients", false));
+        var fromClients = allow(new Match.AddressSetMatch(ConnectionSide.CLIENT, "clients", false));
         var all = isolate(pod(2, false), Hook.INGRESS, fromClients);
         all.add(new AddressElement("clients", remote(true)));
         table.sync("cni0", onlyV4, all);
@@ -644,7 +647,7 @@ class PolicyTableNetnsIT {
                 .doesNotContain("addresses6_clients");
 
         var added = isolate(pod(2, true), Hook.INGRESS, fromClients);
-        assertThatThrownBy(() -> table.change(new PolicyChange(List.of(), added)))
+        assertThatThrownBy(() -> table.change(new CompiledPolicyDelta(List.of(), added)))
                 .hasMessageContaining("new address family");
         all.addAll(added);
         table.sync("cni0", onlyV4, all);
@@ -658,12 +661,13 @@ class PolicyTableNetnsIT {
             var address = CIDRS.getFirst().address(2 + chain % 250);
             var rule =
                     allow(
-                            new Match.Address(ConnectionSide.CLIENT, "s" + chain % 200, false),
-                            new Match.PortRange(TCP, 80, 80));
+                            new Match.AddressSetMatch(
+                                    ConnectionSide.CLIENT, "s" + chain % 200, false),
+                            new Match.PortRangeMatch(TCP, 80, 80));
             all.add(new Chain("c" + chain, List.of(rule, drop(Hook.INGRESS))));
             if (chain < 500) {
                 all.add(
-                        new PodChain(
+                        new PodChainBinding(
                                 address, chain < 250 ? Hook.INGRESS : Hook.EGRESS, "c" + chain));
             }
         }
@@ -683,7 +687,7 @@ class PolicyTableNetnsIT {
                             new AllowedBridgePort("new" + i, address, Bytes.EMPTY),
                             new AddressElement("s1", address)));
             long start = threads.getCurrentThreadCpuTime();
-            assertThat(table.change(new PolicyChange(List.of(), added))).isLessThan(20);
+            assertThat(table.change(new CompiledPolicyDelta(List.of(), added))).isLessThan(20);
             nanos[i] = threads.getCurrentThreadCpuTime() - start;
         }
         Arrays.sort(nanos);
@@ -735,7 +739,8 @@ class PolicyTableNetnsIT {
     private static List<PolicyResource> isolate(IpAddress pod, Hook hook, ChainRule... allowed) {
         var name = hook.name().toLowerCase(Locale.ROOT) + "_" + pod.bytes().hex();
         var rules = Stream.concat(Stream.of(allowed), Stream.of(drop(hook))).toList();
-        return new ArrayList<>(List.of(new Chain(name, rules), new PodChain(pod, hook, name)));
+        return new ArrayList<>(
+                List.of(new Chain(name, rules), new PodChainBinding(pod, hook, name)));
     }
 
     private static ChainRule drop(Hook hook) {

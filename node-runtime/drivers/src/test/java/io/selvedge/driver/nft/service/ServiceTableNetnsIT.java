@@ -33,9 +33,9 @@ import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.Subject;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.plan.CloudAccessPlan;
-import io.selvedge.plan.HostNat;
+import io.selvedge.plan.NodeAddressNatPlan;
 import io.selvedge.plan.Plan;
-import io.selvedge.plan.policy.PolicyChange;
+import io.selvedge.plan.policy.CompiledPolicyDelta;
 import io.selvedge.plan.policy.PolicyResource;
 import io.selvedge.plan.policy.PolicyResource.AddressElement;
 import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
@@ -44,7 +44,7 @@ import io.selvedge.plan.policy.PolicyResource.ChainRule;
 import io.selvedge.plan.policy.PolicyResource.ConnectionSide;
 import io.selvedge.plan.policy.PolicyResource.Hook;
 import io.selvedge.plan.policy.PolicyResource.Match;
-import io.selvedge.plan.policy.PolicyResource.PodChain;
+import io.selvedge.plan.policy.PolicyResource.PodChainBinding;
 import io.selvedge.plan.policy.PolicyResource.Verdict;
 import io.selvedge.plan.service.DnsFallbackPlan;
 import io.selvedge.plan.service.ServiceFrontend;
@@ -181,8 +181,8 @@ class ServiceTableNetnsIT extends ServiceTableContract {
         syncAll(tcp(vip, server), frontend(NODE_PORT, gateway, TCP, 30080, 0, server));
         var allow =
                 List.<Match>of(
-                        new Match.Address(ConnectionSide.CLIENT, "clients", false),
-                        new Match.PortRange(TransportProtocol.TCP, 8080, 8080));
+                        new Match.AddressSetMatch(ConnectionSide.CLIENT, "clients", false),
+                        new Match.PortRangeMatch(TransportProtocol.TCP, 8080, 8080));
         var drop = new ChainRule(List.of(), new Verdict.Drop(Direction.INGRESS));
         var dropEgress = new ChainRule(List.of(), new Verdict.Drop(Direction.EGRESS));
         var backend = IpAddress.parse(server);
@@ -197,8 +197,8 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                         new AllowedBridgePort("veth11", backend, Bytes.EMPTY),
                         new Chain("in", List.of(new ChainRule(allow, new Verdict.Accept()), drop)),
                         new Chain("out", List.of(dropEgress)),
-                        new PodChain(backend, Hook.INGRESS, "in"),
-                        new PodChain(backend, Hook.EGRESS, "out")));
+                        new PodChainBinding(backend, Hook.INGRESS, "in"),
+                        new PodChainBinding(backend, Hook.EGRESS, "out")));
         try (var policies = host.node.inside(this::openPolicyTable)) {
             policies.sync("cni0", BASE_CONFIG.pods(), all);
 
@@ -216,7 +216,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
             assertThat(policies.droppedPackets())
                     .allSatisfy((_, count) -> assertThat(count).isZero());
 
-            policies.change(new PolicyChange(clients, List.of()));
+            policies.change(new CompiledPolicyDelta(clients, List.of()));
             var denied = CompletableFuture.supplyAsync(() -> calls(host.lan, uplink, 30080, 1));
             assertThat(calls(host.pod, vip, 80, 1)).containsOnlyKeys(TIMED_OUT);
             assertThat(denied.join()).containsOnlyKeys(TIMED_OUT);
@@ -402,7 +402,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                 .forEach(server -> servers.put(IpAddress.parse(server), 8080));
         host.startEchoServers(host.lan, "2001:db8::2");
         var hosts =
-                new HostNat(
+                new NodeAddressNatPlan(
                         BASE_CONFIG.pods(),
                         new TreeSet<>(
                                 List.of(
@@ -411,7 +411,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                         new TreeMap<>(),
                         new TreeMap<>(),
                         List.of(),
-                        new HostNat.ApiServerRelay(BASE_CONFIG.gateways(), servers),
+                        new NodeAddressNatPlan.ApiServerRelay(BASE_CONFIG.gateways(), servers),
                         new TreeSet<>());
         var plan =
                 new Plan(

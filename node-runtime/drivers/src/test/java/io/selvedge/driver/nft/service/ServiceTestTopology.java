@@ -127,9 +127,9 @@ final class ServiceTestTopology implements AutoCloseable {
                             new FilterResource.FabricCidr(cidrs.get(1)),
                             new FilterResource.ServiceCidr(cidrs.get(2)),
                             new FilterResource.LocalPodCidr(own),
-                            new FilterResource.AllowedPair(own, own),
-                            new FilterResource.AllowedPair(own, cidrs.get(4)),
-                            new FilterResource.AllowedPair(cidrs.get(4), own)));
+                            new FilterResource.AllowedCidrPair(own, own),
+                            new FilterResource.AllowedCidrPair(own, cidrs.get(4)),
+                            new FilterResource.AllowedCidrPair(cidrs.get(4), own)));
         }
         new NftDriver(node.commands())
                 .apply(

@@ -1,0 +1,382 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.RemoteClusterRoutes;
+import io.selvedge.model.Subject;
+import io.selvedge.plan.FilterResource.AllowedCidrPair;
+import io.selvedge.plan.FilterResource.AllowedOverlaySender;
+import io.selvedge.plan.IpResource.Route;
+import io.selvedge.plan.IpResource.Rule;
+import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.replication.trust.TrustedMemberCluster;
+import io.selvedge.replication.trust.View.TrustedPayload;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The resources that one node needs for traffic between clusters, apart from the tunnels and the
+ * routes that depend on their health.
+ *
+ * <p>Every node fails closed for the prefixes of other clusters. Connectors, and nodes with pods in
+ * a shared Community, also get the overlay and the filter elements that permit its packets. A cloud
+ * node that runs another CNI plugin instead routes the permitted prefixes to a connector.
+ */
+final class ClusterSetHostResources {
+    private static final List<Cidr> ANY_SOURCE =
+            List.of(Cidr.parse("0.0.0.0/0"), Cidr.parse("::/0"));
+
+    /**
+     * The number of prefixes in one Community above which the host relays between the members'
+     * whole pod CIDRs. The number of pairs is its square, and a member chooses its own prefixes.
+     */
+    private static final int MAX_RELAYED_PREFIXES = 128;
+
+    private final ClusterSetPlanner.Inputs in;
+    private final ClusterSetView set;
+    private final HostNetworkSettings config;
+    private final boolean otherCni;
+
+    /** The resources that are being planned, until they move to the maps below. */
+    private final Map<String, PlannedResource<IpResource>> ip = new TreeMap<>();
+
+    private final Map<String, PlannedResource<FilterResource>> filter = new TreeMap<>();
+    private final PerNodeEntryUnion<String, PlannedResource<IpResource>> allIp;
+    private final PerNodeEntryUnion<String, PlannedResource<FilterResource>> allFilter;
+    private PersistentSortedMap<Subject, TrustedPayload<NodeGrant>> grants =
+            PersistentSortedMap.empty();
+    private final SortedMap<Cidr, List<IpAddress>> connectorsByPrefix = new TreeMap<>();
+
+    /** The IP families of the allowed pairs: true for IPv6, false for IPv4. */
+    private final SortedSet<Boolean> families = new TreeSet<>();
+
+    ClusterSetHostResources(ClusterSetPlanner.Inputs in, HostNetworkSettings hostConfig) {
+        this.in = in;
+        this.set = in.set();
+        var own = in.own();
+        var cloud = in.settings().cloud();
+        this.otherCni = BaseNodePlan.usesOtherCni(cloud, own, hostConfig);
+        this.config = otherCni && cloud.cni() == Cni.CALICO ? hostConfig.forCalico() : hostConfig;
+        var home = set.own();
+        if (own != null && home != null) {
+            if (own.isConnector()) {
+                planConnector(own, home);
+            } else if (otherCni) {
+                planCloudAgent(own, home);
+            } else {
+                planEndpoint(own, home);
+            }
+        }
+        failClosed();
+        allIp = new PerNodeEntryUnion<>(ip);
+        allFilter = new PerNodeEntryUnion<>(filter);
+        ip.clear();
+        filter.clear();
+    }
+
+    /** Replans the local nodes whose grants have changed. Only a connector plans any. */
+    void update(PersistentSortedMap<Subject, TrustedPayload<NodeGrant>> newGrants) {
+        var own = in.own();
+        var home = set.own();
+        if (own == null || home == null || !own.isConnector()) {
+            return;
+        }
+        for (var node : newGrants.changedKeys(grants)) {
+            if (!node.equals(in.self())) {
+                var grant = newGrants.get(node);
+                if (grant != null) {
+                    addLocalNode(grant.payload(), grant.record(), own, home);
+                }
+                allIp.put(node, ip);
+                allFilter.put(node, filter);
+                ip.clear();
+                filter.clear();
+            }
+        }
+        grants = newGrants;
+    }
+
+    PersistentSortedMap<String, PlannedResource<IpResource>> ip() {
+        return allIp.union();
+    }
+
+    PersistentSortedMap<String, PlannedResource<FilterResource>> filter() {
+        return allFilter.union();
+    }
+
+    boolean hasOverlay() {
+        return ip().containsKey(new IpResource.OverlayDevice().key());
+    }
+
+    /** Returns the addresses that this node rewrites in the overlay, or null if there are none. */
+    @Nullable OverlayAddressTranslation translation() {
+        var own = in.own();
+        var home = set.own();
+        return own != null && own.isConnector() && home != null && set.translation().translates()
+                ? new OverlayAddressTranslation(set.translation(), home.published().podCidrs())
+                : null;
+    }
+
+    /** Returns the cloud plan with the routes and the NAT that another CNI plugin requires. */
+    CloudAccessPlan addTo(CloudAccessPlan cloud) {
+        return otherCni
+                ? new CloudAccessPlan(
+                        cloud.gateways(),
+                        cloud.connectorAddresses(),
+                        cloud.connectorsByPrefix(),
+                        connectorsByPrefix,
+                        cloud.hosts().withOtherClusters(config.supported(set.remoteCidrs())))
+                : cloud;
+    }
+
+    private void failClosed() {
+        var reason = new PlanReason("fail closed: other clusters need a tunnel", List.of());
+        // Other clusters know this cluster's pods by their exposed addresses, and may pass them on.
+        var blocked = new TreeSet<>(set.remoteCidrs());
+        blocked.addAll(in.exposed());
+        var remote = config.supported(blocked);
+        remote.forEach(cidr -> add(new FilterResource.RemoteClusterCidr(cidr), reason));
+        for (var cidr :
+                Stream.concat(remote.stream(), Stream.of(ClusterSetAdmission.CONTROL_RANGE))
+                        .toList()) {
+            add(Route.unreachable(cidr), reason);
+            // A cloud agent's packets leave through the other CNI plugin. The connector filters
+            // them.
+            if (connectorsByPrefix.keySet().stream().noneMatch(cidr::overlaps)) {
+                add(new FilterResource.ClusterCidr(cidr), reason);
+            }
+            if (!otherCni) {
+                add(new IpResource.ForeignRuleBypass(cidr), reason);
+                add(Rule.toMain(cidr, HostNetworkSettings.LAST_PRIORITY), reason);
+            }
+        }
+    }
+
+    /** Plans an edge, or a cloud node whose CNI plugin is Selvedge. */
+    private void planEndpoint(NodeGrant own, TrustedMemberCluster home) {
+        for (var community : communitiesOf(own, home)) {
+            allowPartners(
+                    community, Cidr.intersection(own.podCidrs(), home.podCidrs(community)), home);
+        }
+        if (!families.isEmpty()) {
+            var reason = new PlanReason("is in a shared Community", home.records());
+            addOverlay(reason);
+            in.connectors()
+                    .values()
+                    .forEach(grant ->
+                            allowSender(grant.payload().fabricAddress(), ANY_SOURCE, reason));
+        }
+    }
+
+    private void planCloudAgent(NodeGrant own, TrustedMemberCluster home) {
+        var communities = communitiesOf(own, home);
+        for (var partner : set.partners()) {
+            var prefixes = new TreeSet<Cidr>();
+            communities.forEach(community -> prefixes.addAll(partner.podCidrs(community)));
+            var connectors = connectorsTo(partner.name());
+            var reason =
+                    new PlanReason(
+                            "cluster %s is reachable only through a connector"
+                                    .formatted(partner.name()),
+                            partner.records());
+            for (var prefix : config.supported(Cidr.merged(prefixes))) {
+                add(Route.edge(prefix, null), reason);
+                connectorsByPrefix.put(prefix, connectors);
+            }
+        }
+    }
+
+    /** Returns the addresses of the connectors that reach a cluster, those with a tunnel first. */
+    private List<IpAddress> connectorsTo(String cluster) {
+        var addresses = new ArrayList<IpAddress>();
+        for (var state :
+                List.of(RemoteClusterRoutes.State.DIRECT, RemoteClusterRoutes.State.RELAYED)) {
+            for (var connector : ConnectorRanker.preferred(in.self(), in.routes().keySet())) {
+                var route =
+                        in.routes()
+                                .getOrDefault(connector, RemoteClusterRoutes.NONE)
+                                .clusters()
+                                .get(cluster);
+                var grant = in.connectors().get(connector);
+                if (route != null && route.state() == state && grant != null) {
+                    addresses.addAll(in.settings().cloud().probeAddresses(grant.payload()));
+                }
+            }
+        }
+        return addresses;
+    }
+
+    private void planConnector(NodeGrant own, TrustedMemberCluster home) {
+        var reason =
+                new PlanReason("a connector links its cluster to other clusters", home.records());
+        home.connectors().stream()
+                .filter(each ->
+                        each.name().equals(own.name()) && each.ikeKey().equals(own.ikeKey()))
+                .map(home.admission()::controlAddress)
+                .forEach(address ->
+                        add(new IpResource.Address(address, config.ownDevice()), reason));
+        for (var community : home.admission().communities().keySet()) {
+            allowPartners(community, home.podCidrs(community), home);
+        }
+        if (set.isHost()) {
+            allowRelaying();
+        }
+        addOverlay(reason);
+        for (boolean v6 : families) {
+            add(Rule.inboundOverlay(v6, HostNetworkSettings.UNDERLAY_PRIORITY), reason);
+        }
+        set.clusters().values().stream()
+                .filter(remote -> set.arePeers(set.self(), remote.name()))
+                .forEach(this::allowRemoteConnectors);
+    }
+
+    /** Lets another node of this cluster exchange overlay packets with this connector. */
+    private void addLocalNode(
+            NodeGrant grant, String record, NodeGrant own, TrustedMemberCluster home) {
+        var reason =
+                new PlanReason("node %s uses the overlay".formatted(grant.name()), List.of(record));
+        boolean hasPods =
+                !in.settings().cloud().usesForeignCni(grant)
+                        && !communitiesOf(grant, home).isEmpty();
+        if (grant.isConnector()) {
+            allowSender(grant.fabricAddress(), ANY_SOURCE, reason);
+        } else if (hasPods) {
+            allowSender(grant.fabricAddress(), grant.podCidrs(), reason);
+        }
+        for (var pods : grant.podCidrs()) {
+            if (hasPods && families.contains(pods.isV6())) {
+                add(Route.inboundOverlay(pods, own.fabricAddress(), grant.fabricAddress()), reason);
+            }
+        }
+    }
+
+    /**
+     * Lets a cluster's connectors send for its pods, and the host's also for all partners. The
+     * sources have the exposed form, because they are checked before the translation.
+     */
+    private void allowRemoteConnectors(TrustedMemberCluster remote) {
+        var sources = new TreeSet<>(remote.published().podCidrs());
+        // The filter accepts only the probes of a relayed path from control addresses.
+        sources.add(remote.admission().controlCidr());
+        if (remote.name().equals(set.host())) {
+            set.partners().forEach(partner -> sources.addAll(partner.published().podCidrs()));
+            set.partners().forEach(partner -> sources.add(partner.admission().controlCidr()));
+        }
+        var reason = new PlanReason("a connector of cluster " + remote.name(), remote.records());
+        remote.connectors()
+                .forEach(each ->
+                        allowSender(remote.admission().controlAddress(each), sources, reason));
+    }
+
+    /** Allows the pairs between members, whose traffic a connector of the host may relay. */
+    private void allowRelaying() {
+        var members = new TreeMap<String, List<TrustedMemberCluster>>();
+        for (var cluster : set.clusters().values()) {
+            if (!cluster.name().equals(set.self())) {
+                cluster.admission()
+                        .communities()
+                        .keySet()
+                        .forEach(name ->
+                                members.computeIfAbsent(name, _ -> new ArrayList<>()).add(cluster));
+            }
+        }
+        members.forEach((community, clusters) -> {
+            if (clusters.size() > 1) {
+                // Adjacent prefixes merge, even those of different clusters. A packet that returns
+                // to its own cluster fails that cluster's source check.
+                var prefixes = podCidrs(community, clusters);
+                if (prefixes.size() > MAX_RELAYED_PREFIXES) {
+                    // The connectors of both members still check the exact pairs.
+                    var admitted =
+                            Cidr.merged(
+                                    clusters.stream()
+                                            .flatMap(each -> each.admission().podCidrs().stream())
+                                            .toList());
+                    prefixes = admitted.size() < prefixes.size() ? admitted : prefixes;
+                }
+                allow(
+                        prefixes,
+                        prefixes,
+                        new PlanReason("relays shared Community " + community, List.of()));
+            }
+        });
+    }
+
+    private void allowPartners(String community, SortedSet<Cidr> local, TrustedMemberCluster home) {
+        allow(
+                local,
+                podCidrs(community, set.partners()),
+                new PlanReason("shared Community " + community, home.records()));
+    }
+
+    private void allow(SortedSet<Cidr> here, SortedSet<Cidr> there, PlanReason reason) {
+        for (var one : config.supported(here)) {
+            for (var other : there) {
+                if (one.isV6() == other.isV6()) {
+                    families.add(one.isV6());
+                    add(new AllowedCidrPair(one, other), reason);
+                    add(new AllowedCidrPair(other, one), reason);
+                }
+            }
+        }
+    }
+
+    private void allowSender(IpAddress sender, Collection<Cidr> sources, PlanReason reason) {
+        for (var source : Cidr.merged(sources)) {
+            if (families.contains(source.isV6())
+                    || source.overlaps(ClusterSetAdmission.CONTROL_RANGE)) {
+                add(new AllowedOverlaySender(sender, source), reason);
+            }
+        }
+    }
+
+    private void addOverlay(PlanReason reason) {
+        add(new IpResource.OverlayDevice(), reason);
+        add(new IpResource.DeviceForwarding(HostNetworkSettings.OVERLAY_DEVICE), reason);
+        // A host without IPv6 pods may still relay IPv6 between members.
+        if (families.contains(true)) {
+            add(HostNetworkSettings.FORWARDING_V6, reason);
+            add(BaseNodePlan.pathRule(true), reason);
+        }
+    }
+
+    private static SortedSet<Cidr> podCidrs(String community, List<TrustedMemberCluster> clusters) {
+        return Cidr.merged(
+                clusters.stream().flatMap(each -> each.podCidrs(community).stream()).toList());
+    }
+
+    /** Returns the shared Communities that include the pods of a node of this cluster. */
+    private static List<String> communitiesOf(NodeGrant node, TrustedMemberCluster home) {
+        // The name of the cloud member never refers to an edge, even if an edge has that name.
+        if (node.isEdge() && node.name().equals(ClusterSetAdmission.CLOUD_MEMBER)) {
+            return List.of();
+        }
+        var member = node.isEdge() ? node.name() : ClusterSetAdmission.CLOUD_MEMBER;
+        return home.admission().communities().entrySet().stream()
+                .filter(community -> community.getValue().contains(member))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    private void add(IpResource resource, PlanReason reason) {
+        ip.putIfAbsent(resource.key(), new PlannedResource<>(resource, reason));
+    }
+
+    private void add(FilterResource resource, PlanReason reason) {
+        filter.putIfAbsent(resource.key(), new PlannedResource<>(resource, reason));
+    }
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.service;
+
+import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.model.Scope;
+import io.selvedge.model.ServiceRecordSplitter;
+import io.selvedge.model.ServiceSpec;
+import io.selvedge.model.Subject;
+import io.selvedge.replication.index.IndexedRecordSet;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.TrustedAuthorities;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Derives the trusted services from the stored records. For each service part it uses the record of
+ * the highest-priority unconstrained authority. It reads only changed records, unless the set of
+ * authorities changes. Not thread-safe.
+ */
+public final class TrustedServiceReader {
+    private static final RecordVersion NONE = new RecordVersion(0, 0);
+
+    private final Set<Subject> changed = new HashSet<>();
+    private TrustedServices services = TrustedServices.NONE;
+    private @Nullable List<RecordPublicKey> writers;
+
+    /** Marks a service record as changed after it was stored or removed. */
+    public void markChanged(SignedRecord record) {
+        if (writers != null) {
+            changed.add(record.header().subject());
+        }
+    }
+
+    /** Returns the current trusted services, or null if nothing has changed since the last call. */
+    public @Nullable TrustedServices read(IndexedRecordSet stored, TrustedAuthorities trust) {
+        var authorities = trust.unconstrained();
+        boolean rebuild = !authorities.equals(writers);
+        if (!rebuild && changed.isEmpty()) {
+            return null;
+        }
+        var change = (rebuild ? TrustedServices.NONE : services).toBuilder();
+        if (rebuild) {
+            Scope.OfService.SHARDS.forEach(
+                    shard -> apply(stored.records(shard), authorities, change));
+        } else {
+            changed.forEach(subject -> apply(subject, stored, authorities, change));
+        }
+        changed.clear();
+        writers = authorities;
+        services = change.build();
+        return services;
+    }
+
+    private static void apply(
+            Subject subject,
+            IndexedRecordSet stored,
+            List<RecordPublicKey> authorities,
+            TrustedServices.Builder change) {
+        var part = ServiceRecordSplitter.of(subject);
+        if (part != null) {
+            var candidates = new ArrayList<SignedRecord>();
+            for (var writer : authorities) {
+                candidates.addAll(
+                        stored.records(
+                                new RecordSlot(
+                                        Scope.OfService.of(part),
+                                        RecordType.SERVICE_SPEC,
+                                        subject,
+                                        writer)));
+            }
+            apply(candidates, authorities, change.put(part, null, NONE));
+        }
+    }
+
+    /**
+     * Applies service records so that the record of the highest-priority authority wins. If an
+     * authority signed two conflicting records with the same version, both are skipped.
+     */
+    private static void apply(
+            List<SignedRecord> records,
+            List<RecordPublicKey> authorities,
+            TrustedServices.Builder change) {
+        for (var writer : authorities.reversed()) {
+            var bySlot =
+                    records.stream()
+                            .filter(record -> record.header().writer().equals(writer))
+                            .collect(Collectors.groupingBy(SignedRecord::slotHash));
+            for (var slot : bySlot.values()) {
+                var record = slot.getFirst();
+                var part = ServiceRecordSplitter.of(record.header().subject());
+                if (slot.size() == 1
+                        && part != null
+                        && record.scope().equals(Scope.OfService.of(part))
+                        && record.decode().map(DecodedRecord::payload).orElse(null)
+                                instanceof ServiceSpec spec
+                        && spec.id().equals(ServiceRecordSplitter.serviceOf(part))) {
+                    change.put(part, spec, record.version());
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.report;
+
+import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.Report;
+import io.selvedge.model.ReportCause;
+import io.selvedge.plan.HostResource;
+import io.selvedge.plan.Plan;
+import io.selvedge.plan.PlannedResource;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Summarizes the difference between two plans for a report. It counts added and removed resources,
+ * and takes the cause from the first added resource or, if there is none, the first removed one.
+ */
+final class PlanDiffSummary {
+    private int added;
+    private int removed;
+    private @Nullable ReportCause addedFor;
+    private @Nullable ReportCause removedFor;
+
+    private PlanDiffSummary() {}
+
+    /**
+     * Returns the report for a plan change, or null if both plans have the same resources,
+     * regardless of their reasons.
+     */
+    static Report.@Nullable PlanChanged between(@Nullable Plan before, Plan next) {
+        var change = new PlanDiffSummary();
+        change.count(before, next, Plan::ip);
+        change.count(before, next, Plan::filter);
+        change.count(before, next, Plan::cni);
+        change.count(before, next, Plan::relay);
+        change.count(before, next, Plan::direct);
+        var cause = change.addedFor != null ? change.addedFor : change.removedFor;
+        return cause == null ? null : new Report.PlanChanged(change.added, change.removed, cause);
+    }
+
+    private <R extends HostResource> void count(
+            @Nullable Plan before,
+            Plan next,
+            Function<Plan, PersistentSortedMap<String, PlannedResource<R>>> part) {
+        var now = part.apply(next);
+        if (before == null) {
+            now.values().forEach(planned -> countAdded(next, planned));
+            return;
+        }
+        var old = part.apply(before);
+        for (var key : now.changedKeys(old)) {
+            var planned = now.get(key);
+            var previous = old.get(key);
+            if (planned != null && previous == null) {
+                countAdded(next, planned);
+            } else if (planned == null && previous != null) {
+                removed++;
+                if (removedFor == null) {
+                    var reason = before.reasonFor(previous);
+                    removedFor =
+                            ReportCause.of("no longer applies: " + reason.rule(), reason.records());
+                }
+            }
+        }
+    }
+
+    private void countAdded(Plan plan, PlannedResource<?> planned) {
+        added++;
+        if (addedFor == null) {
+            var reason = plan.reasonFor(planned);
+            addedFor = ReportCause.of(reason.rule(), reason.records());
+        }
+    }
+}

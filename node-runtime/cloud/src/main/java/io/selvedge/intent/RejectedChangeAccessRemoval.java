@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.intent;
+
+import io.selvedge.intent.DeclaredObject.OfCommunity;
+import io.selvedge.intent.DeclaredObject.OfNode;
+import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.Intent.NodeIntent;
+import io.selvedge.model.Role;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of a rejected change that removes access. It is applied to the last valid version of the
+ * object, so that an error elsewhere in the object cannot preserve the access.
+ */
+public sealed interface RejectedChangeAccessRemoval {
+    /** The new version of a Community lists only these members. */
+    record ReducedMembers(Set<String> listed) implements RejectedChangeAccessRemoval {
+        public ReducedMembers {
+            listed = Set.copyOf(listed);
+        }
+    }
+
+    /**
+     * The labels of the new version of a Node.
+     *
+     * @param cloudDenied whether the labels isolate the node's pods from the cloud
+     * @param relay whether the labels allow the node to relay traffic
+     * @param readinessUnknown whether the Node's Ready condition is Unknown; it also applies,
+     *     because it determines whether the node decides about its own endpoints
+     */
+    record NodeLabels(boolean cloudDenied, boolean relay, boolean readinessUnknown)
+            implements RejectedChangeAccessRemoval {}
+
+    /**
+     * A Node was deleted, but retains its keys and addresses until a user confirms the deletion.
+     * Meanwhile, the node is in no Community, is isolated from the cloud, and does not decide about
+     * its own endpoints.
+     */
+    record NodeDeleted() implements RejectedChangeAccessRemoval {}
+
+    /**
+     * A file has an error, but was read completely. A Community that the file no longer declares is
+     * therefore deleted.
+     */
+    record FileFullyRead() implements RejectedChangeAccessRemoval {}
+
+    /** A policy is invalid. Its substitute applies if the policy has no valid earlier version. */
+    record InvalidPolicy(DeclaredObject.OfPolicy substitute)
+            implements RejectedChangeAccessRemoval {}
+
+    /** Returns the restriction that a declaration implies, or null if its kind grants no access. */
+    static @Nullable RejectedChangeAccessRemoval of(DeclaredObject declaration) {
+        return switch (declaration) {
+            case OfCommunity community ->
+                    new ReducedMembers(ValueWithLocation.values(community.members()));
+            case OfNode(var node, _, _, _, _, var readinessUnknown, _) ->
+                    new NodeLabels(
+                            node.cloudAccess().denied(),
+                            node.roles().contains(Role.RELAY),
+                            readinessUnknown);
+            default -> null;
+        };
+    }
+
+    /** Returns the declaration without the access that this restriction removes. */
+    default DeclaredObject applyTo(DeclaredObject declaration) {
+        return switch (this) {
+            case ReducedMembers(var listed) when declaration instanceof OfCommunity community ->
+                    community.withMembers(
+                            community.members().stream()
+                                    .filter(member -> listed.contains(member.value()))
+                                    .toList());
+            case NodeLabels labels when declaration instanceof OfNode node ->
+                    restrict(node, labels);
+            case NodeDeleted _ when declaration instanceof OfNode node ->
+                    restrict(node, new NodeLabels(true, false, false));
+            default -> declaration;
+        };
+    }
+
+    private static OfNode restrict(OfNode declared, NodeLabels labels) {
+        var node = declared.node();
+        var roles = new TreeSet<>(node.roles());
+        roles.removeIf(role -> role == Role.RELAY && !labels.relay());
+        var access = node.cloudAccess();
+        var unknown = List.of(new TreeMap<>(Map.of("type", "Ready", "status", "Unknown")));
+        var manifest =
+                declared.manifest()
+                        .with(labels.readinessUnknown() ? unknown : null, "status", "conditions");
+        if (labels.cloudDenied()) {
+            manifest = manifest.with("false", "metadata", "labels", CloudToEdgeAccess.LABEL);
+        }
+        if (!labels.relay()) {
+            manifest = manifest.with(null, "metadata", "labels", IntentAssembler.RELAY_LABEL);
+        }
+        return new OfNode(
+                new NodeIntent(
+                        node.name(),
+                        node.uid(),
+                        roles,
+                        node.site(),
+                        node.zone(),
+                        node.region(),
+                        node.podCidrs(),
+                        node.publicAddresses(),
+                        node.blocks(),
+                        new CloudToEdgeAccess(
+                                access.denied() || labels.cloudDenied(), access.addresses()),
+                        node.publicPort()),
+                declared.location(),
+                declared.podCidrs(),
+                declared.publicHosts(),
+                declared.cniMetadata(),
+                labels.readinessUnknown(),
+                manifest);
+    }
+}

@@ -1,0 +1,335 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.kube.model;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.kube.model.AgentPod.Phase;
+import io.selvedge.kube.model.OperatorInputs.NodeFacts;
+import io.selvedge.model.CloudNetwork.Cni;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+/**
+ * Computes one reconcile round for the agent DaemonSets, the pods, and the ConfigMaps and Secrets
+ * that agents use to join.
+ */
+final class AgentWorkloadPlanner {
+
+    /**
+     * The name of the ConfigMap in which the operator records its progress, for users and for the
+     * next operator instance.
+     */
+    private static final String STATE_CONFIG_MAP = "operator";
+
+    /** The name of the Secret from which the first connector initializes the fabric. */
+    private static final String AUTHORITY_SECRET = "authority";
+
+    private static final int NOTES_MAX = 20;
+
+    private static final String IGNORED_SECRET_NOTE =
+            "the Secret 'authority' is ignored because the connector already has a different authority: delete the Secret, or uninstall with uninstall.authority=true to start over";
+
+    /**
+     * The maximum number of pods created per reconcile round. It limits memory use, because a round
+     * builds all pod objects before it writes them.
+     */
+    private static final int NEW_PODS_MAX = 100;
+
+    private final OperatorInputs facts;
+    private final OperatorInputs.AgentPodSettings workloads;
+    private final JoinConfig joinConfig;
+    private final LiveKubeObjects live;
+
+    /**
+     * The cloud DaemonSet, which Helm owns. The operator replaces its pods but never modifies the
+     * DaemonSet.
+     */
+    private final JsonNode cloud;
+
+    /** The pod templates of the desired DaemonSets, by component. */
+    private final SortedMap<String, ObjectNode> templates = new TreeMap<>();
+
+    AgentWorkloadPlanner(
+            OperatorInputs facts,
+            OperatorInputs.AgentPodSettings workloads,
+            JoinConfig joinConfig,
+            LiveKubeObjects live) {
+        this.facts = facts;
+        this.workloads = workloads;
+        this.joinConfig = joinConfig;
+        this.live = live;
+        this.cloud = live.get(ManagedResourceKind.DAEMON_SET, PodTemplates.CLOUD);
+        if (facts.cni() != Cni.SELVEDGE) {
+            addTemplate(PodTemplates.CLOUD_AGENT);
+        }
+        if (joinConfig.forConnectors() != null) {
+            addTemplate(PodTemplates.CONNECTOR);
+        }
+        if (!workloads.usesBarePods()) {
+            addTemplate(PodTemplates.EDGE);
+        }
+    }
+
+    private void addTemplate(String component) {
+        templates.put(component, PodTemplates.withToken(component, workloads, joinConfig));
+    }
+
+    OperatorPlan reconcile(Function<String, AgentRollingUpdate.NodeHealth> health) {
+        var sets = ObjectDiff.between(ManagedResourceKind.DAEMON_SET, live, daemonSets());
+        var writes =
+                new ArrayList<>(
+                        ObjectDiff.between(ManagedResourceKind.SECRET, live, invitations()));
+        var authoritySecret = live.get(ManagedResourceKind.SECRET, AUTHORITY_SECRET);
+        if (isOwnAuthority(authoritySecret)) {
+            writes.add(
+                    new KubeWriteRequest.Delete(
+                            ManagedResourceKind.SECRET,
+                            AUTHORITY_SECRET,
+                            authoritySecret.at("/metadata/uid").asText()));
+        }
+        var state = live.get(ManagedResourceKind.CONFIG_MAP, STATE_CONFIG_MAP).path("data");
+        var replacement =
+                new AgentRollingUpdate.PodReplacement(
+                        state.path("node").asText(), state.path("pod").asText());
+        // Delete no pod before the DaemonSets are up to date, or it would be recreated from the old
+        // template.
+        boolean settled =
+                sets.isEmpty()
+                        && isSameRelease()
+                        && live.of(ManagedResourceKind.DAEMON_SET).values().stream()
+                                .allMatch(AgentWorkloadPlanner::isObserved);
+        var hashes = new HashMap<AgentPod, String>();
+        var step =
+                settled
+                        ? new AgentRollingUpdate(
+                                        facts.nodes(),
+                                        live.pods().stream().filter(this::isManaged).toList(),
+                                        pod -> hashes.computeIfAbsent(pod, this::hashFor),
+                                        health)
+                                .nextStep(replacement)
+                        : new AgentRollingUpdate.Step(
+                                replacement,
+                                List.of(),
+                                isSameRelease()
+                                        ? "waiting for Kubernetes to observe the updated DaemonSets"
+                                        : "the agent image in the Fabric resource differs"
+                                                + " from the image in the Helm release: change images"
+                                                + " with 'helm upgrade'",
+                                AgentRollingUpdate.RolloutPhase.UPDATING);
+        writes.addAll(ObjectDiff.between(ManagedResourceKind.CONFIG_MAP, live, configMaps(step)));
+        writes.addAll(sets);
+        writes.addAll(step.deletions());
+        live.pods().stream().filter(this::isObsolete).forEach(pod -> writes.add(pod.deletion()));
+        if (settled) {
+            writes.addAll(missingPods());
+        }
+        return new OperatorPlan(writes, step.inProgress());
+    }
+
+    /**
+     * Returns whether the Secret contains the authority keys of this fabric, judging by its root
+     * public key. If so, the connector has already copied the keys to its disk, and the Secret can
+     * be deleted.
+     */
+    private boolean isOwnAuthority(JsonNode secret) {
+        var root = Base64.getDecoder().decode(secret.path("data").path("root.pub").asText());
+        return new String(root, StandardCharsets.UTF_8).strip().equals(joinConfig.root());
+    }
+
+    /**
+     * Returns whether the cloud DaemonSet and the Fabric come from the same Helm release. During an
+     * upgrade, Helm updates the DaemonSet first. The rolling update must wait for the Fabric, or it
+     * would replace the connector pods before the edge pods.
+     */
+    private boolean isSameRelease() {
+        var agents = cloud.at("/metadata/annotations").path("selvedge.io/agents");
+        return agents.isMissingNode() || agents.asText().equals(workloads.image());
+    }
+
+    private static boolean isObserved(JsonNode set) {
+        return !ObjectDiff.isTerminating(set)
+                && set.at("/status/observedGeneration").asLong()
+                        >= set.at("/metadata/generation").asLong();
+    }
+
+    private List<ObjectNode> daemonSets() {
+        var sets = new ArrayList<ObjectNode>();
+        templates.forEach((component, template) -> {
+            var nodes =
+                    facts.nodes().values().stream()
+                            .filter(node -> node.edge() == component.equals(PodTemplates.EDGE))
+                            .toList();
+            sets.add(facts.ownedByFabric(PodTemplates.daemonSet(component, template, nodes)));
+        });
+        return sets;
+    }
+
+    private List<ObjectNode> invitations() {
+        var secrets = new ArrayList<ObjectNode>();
+        for (var node : facts.bareEdges()) {
+            var invitation = joinConfig.invitations().get(node.name());
+            if (invitation != null) {
+                var secret =
+                        ManagedResourceKind.SECRET.newObject(
+                                PodTemplates.invitationSecretName(node));
+                secret.putObject("data")
+                        .put(
+                                PodTemplates.INVITATION,
+                                Base64.getEncoder()
+                                        .encodeToString(
+                                                invitation.getBytes(StandardCharsets.UTF_8)));
+                secrets.add(PodTemplates.ownedBy(secret, "v1", "Node", node.name(), node.uid()));
+            }
+        }
+        return secrets;
+    }
+
+    private List<ObjectNode> configMaps(AgentRollingUpdate.Step step) {
+        var maps = new ArrayList<ObjectNode>();
+        var problems = nodeProblems();
+        var notes = new ArrayList<>(problems.subList(0, Math.min(problems.size(), NOTES_MAX)));
+        if (!joinConfig.revoked().isEmpty()) {
+            maps.add(ManagedResourceKind.CONFIG_MAP.newObject(JoinConfig.REVOKED_CONFIG_MAP));
+            maps.getLast().putObject("data").put("nodes", String.join("\n", joinConfig.revoked()));
+        }
+        if (joinConfig.joinEndpoint().isEmpty()) {
+            notes.add(
+                    "agents cannot join automatically: the cloud node that reads"
+                            + " the intent needs a public address and the setting"
+                            + " selvedge.node.authority.tokens.accepted = on");
+        } else {
+            maps.add(
+                    facts.ownedByFabric(
+                            ManagedResourceKind.CONFIG_MAP.newObject(PodTemplates.JOIN_ENDPOINT)));
+            maps.getLast()
+                    .putObject("data")
+                    .put(PodTemplates.JOIN_ENDPOINT, joinConfig.joinEndpoint());
+            var forConnectors = joinConfig.forConnectors();
+            if (forConnectors != null) {
+                maps.getLast()
+                        .withObject("/data")
+                        .put(PodTemplates.PRIVATE_ENDPOINT, forConnectors.joinEndpoint());
+            }
+        }
+        var authoritySecret = live.get(ManagedResourceKind.SECRET, AUTHORITY_SECRET);
+        boolean isSecretIgnored =
+                !authoritySecret.isMissingNode() && !isOwnAuthority(authoritySecret);
+        if (isSecretIgnored) {
+            notes.add(IGNORED_SECRET_NOTE);
+        }
+        notes.addAll(AgentAnnotationTranslator.ignored("all edges", workloads.arguments()));
+        facts.nodes().values().stream()
+                .flatMap(node ->
+                        AgentAnnotationTranslator.ignored(node.name(), node.arguments()).stream())
+                .limit(NOTES_MAX)
+                .forEach(notes::add);
+        maps.add(facts.ownedByFabric(ManagedResourceKind.CONFIG_MAP.newObject(STATE_CONFIG_MAP)));
+        maps.getLast()
+                .putObject("data")
+                .put(
+                        "state",
+                        step.inProgress() || problems.isEmpty()
+                                ? step.message()
+                                : step.message() + ", but some nodes need attention: see the notes")
+                .put(
+                        "observed",
+                        workloads.generation() + "/" + cloud.at("/metadata/generation").asLong())
+                .put("node", step.replacement().node())
+                .put("pod", step.replacement().pod())
+                .put("phase", step.phase().name())
+                .put("ignoredSecret", isSecretIgnored ? IGNORED_SECRET_NOTE : "")
+                .put("notes", String.join("\n", notes));
+        return maps;
+    }
+
+    /**
+     * Returns a message for each node that has no agent pod, an unsuitable pod or a failing pod.
+     */
+    private List<String> nodeProblems() {
+        var problems = new ArrayList<String>();
+        facts.nodes().values().stream()
+                .map(NodeFacts::problem)
+                .filter(problem -> !problem.isEmpty())
+                .forEach(problems::add);
+        for (var pod : live.pods()) {
+            if (pod.phase() != Phase.WAITING || pod.failure().isEmpty() || !isManaged(pod)) {
+                continue;
+            }
+            problems.add(
+                    joinConfig.revoked().contains(pod.node()) && pod.lacksKeys()
+                            ? ("node %s was revoked; to let its host join again, run 'kubectl"
+                                            + " selvedge invite --tokens %1$s'")
+                                    .formatted(pod.node())
+                            : "the pod on node %s is not running (%s)"
+                                    .formatted(pod.node(), pod.failure()));
+        }
+        return problems;
+    }
+
+    /**
+     * Returns the writes that create pods for bare edges that have none. A terminating pod also
+     * blocks the creation, so that a node never has two pods.
+     */
+    private List<KubeWriteRequest> missingPods() {
+        var nodesWithPods = live.nodesWithPod(_ -> true);
+        return facts.bareEdges().stream()
+                .filter(node -> !nodesWithPods.contains(node.name()))
+                .limit(NEW_PODS_MAX)
+                .<KubeWriteRequest>map(node ->
+                        new KubeWriteRequest.CreatePod(
+                                facts.ownedByFabric(PodTemplates.pod(node, templateOf(node)))))
+                .toList();
+    }
+
+    /**
+     * Returns whether the pod takes part in rolling updates: its node is accepted, and the pod
+     * would be recreated if it were deleted.
+     */
+    private boolean isManaged(AgentPod pod) {
+        var node = facts.nodes().get(pod.node());
+        return node != null
+                && !isObsolete(pod)
+                && (pod.component().equals(PodTemplates.EDGE)
+                        ? node.edge()
+                        : !node.edge()
+                                && (pod.isCloudPod()
+                                        ? !cloud.isMissingNode() && !ObjectDiff.isTerminating(cloud)
+                                        : templates.containsKey(pod.component())));
+    }
+
+    /**
+     * Returns whether the pod is a bare edge pod that has terminated, or whose node is no longer an
+     * edge. The operator must delete such a pod itself, because no DaemonSet owns it.
+     */
+    private boolean isObsolete(AgentPod pod) {
+        var node = facts.nodes().get(pod.node());
+        return node != null
+                && pod.bare()
+                && pod.component().equals(PodTemplates.EDGE)
+                && pod.phase() != Phase.DELETED
+                && (!node.edge() || pod.phase() == Phase.ENDED);
+    }
+
+    private String hashFor(AgentPod pod) {
+        if (pod.isCloudPod()) {
+            return ObjectDiff.hashOf(cloud.at("/spec/template"));
+        }
+        var template = templates.get(pod.component());
+        return ObjectDiff.hashOf(
+                template != null
+                        ? template
+                        : templateOf(Objects.requireNonNull(facts.nodes().get(pod.node()))));
+    }
+
+    private ObjectNode templateOf(NodeFacts edge) {
+        return PodTemplates.ofBareEdge(edge, workloads, joinConfig);
+    }
+}

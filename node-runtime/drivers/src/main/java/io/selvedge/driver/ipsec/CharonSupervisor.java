@@ -1,0 +1,502 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.ipsec;
+
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.file.BoundedFileReader;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Supervises one strongSwan IKE daemon (charon), which runs as a separate process and outlives the
+ * JVM. Adopts a daemon that is already running, and starts a daemon otherwise. Use one instance per
+ * daemon directory. The methods block.
+ */
+public final class CharonSupervisor {
+    private static final Logger LOG = LoggerFactory.getLogger(CharonSupervisor.class);
+
+    /**
+     * The timeout for checking whether the daemon responds. It is short because an earlier call has
+     * usually timed out already.
+     */
+    private static final Duration HEALTH_CHECK_TIMEOUT = Duration.ofMillis(1_500);
+
+    /** The time that the daemon gets to exit after SIGTERM before it is killed. */
+    private static final Duration SHUTDOWN_GRACE_PERIOD = Duration.ofMillis(500);
+
+    /**
+     * The maximum time that the daemon may be unresponsive while it is using or waiting for CPU,
+     * before it is restarted.
+     */
+    private static final Duration BUSY_TIMEOUT = Duration.ofSeconds(30);
+
+    private static final int MAX_CONFIG_BYTES = 64 * 1024;
+
+    private final CharonSettings settings;
+    private final EspBackend configuredEsp;
+    private final CharonLauncher launcher;
+    private final XfrmDevice xfrm;
+    private final CharonRouteRestorer routing;
+    private final IkeCpuSchedulingTuner batching =
+            new IkeCpuSchedulingTuner(new CommandRunner(List.of()));
+    private final CharonQueueLimiter queues;
+    private final @Nullable CharonSupervisor predecessor;
+    private final Consumer<String> onRepair;
+    private @Nullable IOException startFailure;
+    private long startFailedAt;
+    private boolean removed;
+
+    /**
+     * Whether the daemon that was started last has not passed {@link #verify}. A daemon responds
+     * over VICI even if it has failed to bind its ports, so a response proves nothing until then.
+     */
+    private volatile boolean unverified;
+
+    private volatile long unresponsiveSince;
+
+    /**
+     * The number of times that this IKE daemon was killed because it had stopped responding. {@link
+     * #predecessorHangCount} is the same count for {@link #predecessor}, as of the last health
+     * check.
+     */
+    private final AtomicInteger hangCount = new AtomicInteger();
+
+    private volatile int predecessorHangCount;
+
+    /**
+     * Whether the IKE daemon is known to have been running. If so, a later start is reported as a
+     * restart instead of a first start.
+     */
+    private volatile boolean hasRun;
+
+    /** Checks whether the most recently seen daemon process still has its tunnel device. */
+    private volatile BooleanSupplier deviceCheck = () -> false;
+
+    public CharonSupervisor(CharonSettings settings, EspBackend configuredEsp) {
+        this(settings, configuredEsp, null, _ -> {});
+    }
+
+    /**
+     * Creates a supervisor without starting the daemon.
+     *
+     * @param predecessor the daemon that must start first, or null; the order matters because
+     *     tunnel devices are numbered in order of creation
+     * @param onRepair receives, on any thread, a message about each daemon restart or routing
+     *     repair
+     */
+    public CharonSupervisor(
+            CharonSettings settings,
+            EspBackend configuredEsp,
+            @Nullable CharonSupervisor predecessor,
+            Consumer<String> onRepair) {
+        this.settings = settings;
+        this.configuredEsp = configuredEsp;
+        this.launcher = new CharonLauncher(settings);
+        this.xfrm =
+                new XfrmDevice(
+                        new CommandRunner(settings.launcher()),
+                        settings.device(),
+                        settings.interfaceId());
+        this.queues = new CharonQueueLimiter(new CommandRunner(settings.launcher()));
+        this.routing = new CharonRouteRestorer(settings, onRepair);
+        this.predecessor = predecessor;
+        this.onRepair = onRepair;
+    }
+
+    CharonSettings settings() {
+        return settings;
+    }
+
+    /**
+     * Returns the ESP backend of the most recently started daemon, or the configured backend if no
+     * daemon has been started.
+     */
+    public EspBackend esp() {
+        try {
+            return BoundedFileReader.text(settings.configuration(), MAX_CONFIG_BYTES)
+                            .contains(CharonSettings.LIBIPSEC)
+                    ? EspBackend.USERSPACE
+                    : EspBackend.KERNEL;
+        } catch (IOException neverStarted) {
+            return configuredEsp;
+        }
+    }
+
+    CharonLog log() {
+        return new CharonLog(settings);
+    }
+
+    public CharonRouteRestorer routing() {
+        return routing;
+    }
+
+    public Path socket() {
+        return settings.socket();
+    }
+
+    /**
+     * Returns the daemon's process, or null if no process that was started with this configuration
+     * file is running.
+     */
+    public @Nullable ProcessHandle process() {
+        try {
+            long pid = Long.parseLong(Files.readString(settings.pid()).strip());
+            byte[] environment = Files.readAllBytes(Path.of("/proc/" + pid + "/environ"));
+            boolean managed =
+                    new String(environment, StandardCharsets.UTF_8)
+                            .contains("STRONGSWAN_CONF=" + settings.configuration());
+            return managed
+                    ? ProcessHandle.of(pid).filter(ProcessHandle::isAlive).orElse(null)
+                    : null;
+        } catch (IOException | NumberFormatException notRunning) {
+            return null;
+        }
+    }
+
+    /**
+     * Ensures that a responsive daemon is running with its tunnel device and UDP ports, starting
+     * one if necessary. A daemon that hangs or has lost its device cannot forward packets, so it is
+     * killed first.
+     *
+     * @return true if a new daemon was started, which has no keys or connections loaded
+     */
+    public synchronized boolean ensureRunning() throws IOException {
+        if (removed) {
+            throw new IOException(
+                    "the IKE daemon was removed because it is no longer in the node's plan");
+        }
+        var predecessorFailure = checkPredecessor();
+        if (predecessorFailure != null && !isIntact()) {
+            throw predecessorFailure; // Do not kill this daemon while a replacement cannot be
+            // started.
+        }
+        var running = process();
+        if (running == null ? launcher.isResponsive() : checkHealthOrKill(running)) {
+            if (unverified && running != null) {
+                verify(running); // The daemon responded only after its start had timed out.
+            }
+            hasRun = true;
+            return false;
+        }
+        if (predecessorFailure != null) {
+            throw predecessorFailure;
+        }
+        if (startFailure != null
+                && System.nanoTime() - startFailedAt < CharonLauncher.RETRY_DELAY.toNanos()) {
+            throw startFailure;
+        }
+        if (running == null && hasRun) {
+            reportRestart("the IKE daemon exited");
+        }
+        try {
+            launcher.requireBinary();
+            unverified = true;
+            verify(launcher.launch(prepare()));
+            hasRun = true;
+            return true;
+        } catch (IOException failure) {
+            startFailure = failure;
+            startFailedAt = System.nanoTime();
+            throw failure;
+        }
+    }
+
+    /** Accepts a new daemon if it has its UDP ports and its tunnel device, or else kills it. */
+    private void verify(ProcessHandle started) throws IOException {
+        try {
+            launcher.requirePorts(started);
+            requireDevice();
+        } catch (IOException incomplete) {
+            started.destroyForcibly();
+            started.onExit().completeOnTimeout(started, 5, TimeUnit.SECONDS).join();
+            throw incomplete;
+        }
+        routing.onDaemonStarted();
+        startFailure = null;
+        unverified = false;
+    }
+
+    /**
+     * Ensures that the IKE daemon that must start before this daemon is running. Returns the error
+     * if it cannot be started, and otherwise null. The error is returned instead of thrown, because
+     * it does not affect this daemon if it is already running.
+     */
+    private @Nullable IOException checkPredecessor() {
+        if (predecessor != null) {
+            try {
+                predecessor.ensureRunning();
+            } catch (IOException failure) {
+                return failure;
+            } finally {
+                predecessorHangCount = predecessor.hangCount.get();
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Records the total number of inbound and outbound packets of the daemon's CHILD_SAs. While
+     * this number grows quickly, a daemon that encrypts in userspace is switched to the SCHED_BATCH
+     * scheduling policy.
+     */
+    void recordPacketCount(long packets) {
+        try {
+            queues.recordPacketCount(packets, System.nanoTime() / 1_000_000);
+            batching.recordPacketCount(
+                    packets,
+                    System.nanoTime() / 1_000_000,
+                    () -> esp() == EspBackend.USERSPACE ? process() : null);
+        } catch (IOException noProgram) {
+            LOG.atInfo().log(
+                    "failed to adapt to the load of the IKE daemon: {}", noProgram.getMessage());
+        }
+    }
+
+    /** Records how many connections the daemon has loaded or is about to load. */
+    void recordConnections(int count) {
+        queues.recordConnections(count);
+    }
+
+    /** Limits the daemon's packet queues, if necessary by killing it. Call this every second. */
+    void limitQueues() {
+        var overloaded =
+                queues.check(() -> !unverified && esp() == EspBackend.USERSPACE ? process() : null);
+        if (overloaded != null) {
+            synchronized (this) {
+                kill(
+                        overloaded,
+                        "has queued more packets than it can encrypt, probably for a pod that sends UDP too fast");
+            }
+        }
+    }
+
+    /** Records that the daemon has responded on a VICI connection. */
+    void markResponsive() {
+        unresponsiveSince = 0;
+        hasRun = true;
+    }
+
+    private void reportRestart(String reason) {
+        hasRun = false;
+        onRepair.accept(reason + "; restarting it");
+    }
+
+    /**
+     * Returns whether the IKE daemon needs a health check before the next VICI call. That is the
+     * case if it is still starting or has lost its tunnel device. It is also the case if the daemon
+     * that starts before it has hung, because the same cause may have hung this daemon.
+     */
+    boolean needsHealthCheck() {
+        return unverified
+                || !isIntact()
+                || (predecessor != null && predecessor.hangCount.get() != predecessorHangCount);
+    }
+
+    /**
+     * Returns whether the running daemon still has its tunnel device and uses the configured ESP
+     * backend. Also returns true if no daemon is running. This method is called every second, so it
+     * caches a cheap check for the current daemon process.
+     */
+    private boolean isIntact() {
+        if (deviceCheck.getAsBoolean()) {
+            return true;
+        }
+        var running = process();
+        if (running == null) {
+            return true;
+        }
+        var process = new ProcessInspector(running.pid());
+        try {
+            var esp = esp();
+            if (configuredEsp != EspBackend.AUTO && configuredEsp != esp) {
+                return false;
+            }
+            if (esp == EspBackend.KERNEL) {
+                deviceCheck = () -> running.isAlive() && process.hasDevice(settings.device());
+            } else {
+                var tun = process.tun();
+                deviceCheck =
+                        () -> tun != null && tun.device().equals(settings.device()) && tun.isOpen();
+            }
+            return deviceCheck.getAsBoolean();
+        } catch (IOException exited) {
+            return false;
+        }
+    }
+
+    /** Returns true if the daemon is healthy. Otherwise kills the daemon and returns false. */
+    private boolean checkHealthOrKill(ProcessHandle running) throws IOException {
+        if (!isIntact()) {
+            if (configuredEsp == EspBackend.KERNEL && esp() == EspBackend.USERSPACE) {
+                try {
+                    xfrm.testKernelSupport();
+                } catch (IOException unsupported) {
+                    throw kernelEspUnavailable(unsupported);
+                }
+            }
+            // On SIGTERM the daemon notifies its peers, which would otherwise need seconds to
+            // detect that it is gone.
+            running.destroy();
+            running.onExit()
+                    .completeOnTimeout(
+                            running, SHUTDOWN_GRACE_PERIOD.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
+            kill(
+                    running,
+                    configuredEsp == EspBackend.AUTO || configuredEsp == esp()
+                            ? "lost its tunnel device " + settings.device()
+                            : "uses a different ESP backend than ipsec.backend specifies");
+            return false;
+        }
+        var process = new ProcessInspector(running.pid());
+        var activity = process.sampleCpu();
+        if (launcher.isResponsive(HEALTH_CHECK_TIMEOUT)) {
+            unresponsiveSince = 0;
+            return true;
+        }
+        long now = System.nanoTime();
+        if (unresponsiveSince == 0) {
+            unresponsiveSince = now;
+        }
+        boolean busy = running.isAlive() && process.sampleCpu().wasActiveSince(activity);
+        if (busy && now - unresponsiveSince < BUSY_TIMEOUT.toNanos()) {
+            throw new IOException(
+                    ("the IKE daemon (pid %d) is running but does not respond; check"
+                                            + " whether the host is")
+                                    .formatted(running.pid())
+                            + " overloaded");
+        }
+        hangCount.incrementAndGet();
+        kill(running, "stopped responding");
+        return false;
+    }
+
+    private void kill(ProcessHandle running, String reason) {
+        LOG.atWarn()
+                .addKeyValue("pid", running.pid())
+                .log("the IKE daemon {}; restarting it", reason);
+        reportRestart("the IKE daemon (pid %d) %s".formatted(running.pid(), reason));
+        unresponsiveSince = 0;
+        running.destroyForcibly();
+        running.onExit().completeOnTimeout(running, 5, TimeUnit.SECONDS).join();
+    }
+
+    /**
+     * Removes the kernel state left by the previous daemon and selects the ESP backend for the next
+     * daemon.
+     */
+    private EspBackend prepare() throws IOException {
+        if (configuredEsp == EspBackend.KERNEL
+                || (configuredEsp == EspBackend.AUTO && esp() != EspBackend.USERSPACE)) {
+            try {
+                xfrm.create();
+                return EspBackend.KERNEL;
+            } catch (IOException unsupported) {
+                if (configuredEsp == EspBackend.KERNEL) {
+                    throw kernelEspUnavailable(unsupported);
+                }
+                LOG.atInfo().log(
+                        "using userspace ESP because kernel ESP is unavailable: {}",
+                        unsupported.getMessage());
+            }
+        } else if (esp() == EspBackend.KERNEL) {
+            xfrm.remove();
+        }
+
+        TunAccessCheck.require();
+        return EspBackend.USERSPACE;
+    }
+
+    private static IOException kernelEspUnavailable(IOException cause) {
+        return new IOException(
+                ("ipsec.backend is set to kernel, but kernel ESP is unavailable"
+                                + " (%s); load the modules xfrm_interface, esp4 and esp6, or set"
+                                + " ipsec.backend = auto")
+                        .formatted(cause.getMessage()),
+                cause);
+    }
+
+    /**
+     * Kills the daemon if its XFRM states or policies were flushed from the kernel, because the
+     * daemon would never notice the loss. Runs an external command.
+     */
+    synchronized void killIfXfrmFlushed() throws IOException {
+        var running = esp() == EspBackend.KERNEL ? process() : null;
+        if (running != null && !xfrm.isIntact()) {
+            kill(
+                    running,
+                    "lost its XFRM states or policies, for example because of 'ip xfrm flush'");
+        }
+    }
+
+    private void requireDevice() throws IOException {
+        if (!isIntact()) {
+            throw new IOException(
+                    ("the IKE daemon failed to acquire device %s because another"
+                                            + " program is using it; stop that program,")
+                                    .formatted(settings.device())
+                            + " or remove the device with 'ip link delete'");
+        }
+    }
+
+    /** Returns whether a daemon has been started in this directory and not removed since. */
+    public boolean isInstalled() {
+        return Files.exists(settings.configuration());
+    }
+
+    /**
+     * Stops the daemon and removes its kernel state and configuration, but not its log. The daemon
+     * cannot be started again until {@link #allowStart} is called.
+     */
+    public synchronized void remove() throws IOException {
+        removed = true;
+        if (isInstalled()) {
+            stop();
+            routing.remove();
+            Files.delete(settings.configuration());
+            hasRun = false;
+        }
+    }
+
+    /**
+     * Allows this daemon, and the daemons that must start before it, to be started again after
+     * {@link #remove}.
+     */
+    synchronized void allowStart() {
+        removed = false;
+        if (predecessor != null) {
+            predecessor.allowStart();
+        }
+    }
+
+    /**
+     * Stops the daemon, which tears down all its tunnels. Used for uninstalling and in lab
+     * environments.
+     */
+    public void stop() throws IOException {
+        var process = process();
+        if (process != null) {
+            process.destroy();
+            if (process.onExit().completeOnTimeout(process, 5, TimeUnit.SECONDS).join().isAlive()) {
+                process.destroyForcibly();
+                process.onExit().completeOnTimeout(process, 5, TimeUnit.SECONDS).join();
+            }
+        }
+        if (esp() == EspBackend.KERNEL) {
+            xfrm.remove();
+        }
+
+        Files.deleteIfExists(settings.pid());
+    }
+}

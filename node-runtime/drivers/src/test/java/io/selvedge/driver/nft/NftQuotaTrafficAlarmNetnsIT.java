@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.driver.nft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.selvedge.driver.ip.KernelMonitor;
+import io.selvedge.driver.testing.EchoServer;
+import io.selvedge.driver.testing.NetworkNamespace;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests the alarm for unanswered pod traffic. The node forwards packets between a pod and a peer on
+ * the far side of a tunnel device.
+ */
+@Tag("kernel")
+class NftQuotaTrafficAlarmNetnsIT {
+    private final NetworkNamespace pod = NetworkNamespace.create("machine-u");
+    private final NetworkNamespace node = NetworkNamespace.create("machine-u");
+    private final NetworkNamespace peer = NetworkNamespace.create("machine-u");
+    private final AtomicInteger alarms = new AtomicInteger();
+
+    @BeforeEach
+    void setUp() {
+        NetworkNamespace.wire(pod, "eth0", node, "cni0");
+        NetworkNamespace.wire(node, "ipsec1", peer, "eth0");
+        pod.exec("ip address add 192.0.2.2/24 dev eth0");
+        node.exec("ip address add 192.0.2.1/24 dev cni0");
+        node.exec("ip address add 198.51.100.1/24 dev ipsec1");
+        peer.exec("ip address add 198.51.100.2/24 dev eth0");
+        pod.exec("ip route add default via 192.0.2.1");
+        peer.exec("ip route add default via 198.51.100.1");
+        node.exec("sysctl -qw net.ipv4.ip_forward=1");
+    }
+
+    @AfterEach
+    void tearDown() {
+        pod.close();
+        node.close();
+        peer.close();
+    }
+
+    @Test
+    void firesWhenPodGetsNoResponse() {
+        try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
+            var alarm =
+                    NftQuotaTrafficAlarm.UNANSWERED.arm(
+                            node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
+            kernel.onQuotaDepleted(
+                    NftTableName.MONITOR.shortName(),
+                    NftQuotaTrafficAlarm.UNANSWERED.quota(),
+                    alarm::fire);
+            await().until(alarm::isInstalled);
+
+            assertThat(connectFromPod())
+                    .as("a refusal is a response")
+                    .isEqualTo(EchoServer.REFUSED);
+            await().during(Duration.ofMillis(1_500)).until(() -> alarms.get() == 0);
+
+            peer.exec("iptables -A INPUT -p tcp -j DROP");
+            assertThat(connectFromPod()).isEqualTo(EchoServer.TIMED_OUT);
+            await().atMost(Duration.ofSeconds(5)).until(() -> alarms.get() == 1);
+        }
+    }
+
+    @Test
+    void firesWhenProbesOfCloudAgentAreDroppedButNotForOtherPings() {
+        try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
+            var alarm =
+                    NftQuotaTrafficAlarm.UNRELAYED.arm(
+                            node.commands(), () -> null, Duration.ZERO, alarms::incrementAndGet);
+            kernel.onQuotaDepleted(
+                    NftTableName.MONITOR.shortName(),
+                    NftQuotaTrafficAlarm.UNRELAYED.quota(),
+                    alarm::fire);
+            await().until(alarm::isInstalled);
+            var ping = "fping --count=3 --period=100 --size=%d 198.51.100.2";
+            assertThat(pod.succeeds(ping.formatted(NftQuotaTrafficAlarm.AGENT_PROBE_BYTES)))
+                    .isTrue();
+            node.exec("iptables -A FORWARD -i ipsec1 -j DROP");
+            assertThat(pod.succeeds(ping.formatted(56))).isFalse();
+            await().during(Duration.ofMillis(500)).until(() -> alarms.get() == 0);
+
+            assertThat(pod.succeeds(ping.formatted(NftQuotaTrafficAlarm.AGENT_PROBE_BYTES)))
+                    .isFalse();
+            await().atMost(Duration.ofSeconds(5)).until(() -> alarms.get() == 1);
+        }
+    }
+
+    @Test
+    void alarmsShareTheirBaseChainsAndFireSeparately() {
+        try (var kernel = node.inside(() -> new KernelMonitor(Set.of()))) {
+            var traffic = new AtomicInteger();
+            var armed = new ArrayList<NftQuotaTrafficAlarm.ArmedAlarm>();
+            for (var kind :
+                    List.of(NftQuotaTrafficAlarm.TRAFFIC, NftQuotaTrafficAlarm.UNANSWERED)) {
+                var fired = kind == NftQuotaTrafficAlarm.TRAFFIC ? traffic : alarms;
+                var alarm =
+                        kind.arm(
+                                node.commands(), () -> null, Duration.ZERO, fired::incrementAndGet);
+                kernel.onQuotaDepleted(NftTableName.MONITOR.shortName(), kind.quota(), alarm::fire);
+                armed.add(alarm);
+            }
+            await().until(() ->
+                    armed.stream().allMatch(NftQuotaTrafficAlarm.ArmedAlarm::isInstalled));
+            assertThat(node.exec("nft list ruleset"))
+                    .containsOnlyOnce("jump traffic_in")
+                    .containsOnlyOnce("hook forward")
+                    .containsOnlyOnce("hook postrouting");
+
+            assertThat(connectFromPod()).isEqualTo(EchoServer.REFUSED);
+            await().atMost(Duration.ofSeconds(5)).until(() -> traffic.get() == 1);
+            assertThat(alarms).hasValue(0);
+        }
+    }
+
+    private String connectFromPod() {
+        return pod.inside(() -> EchoServer.connect(null, "198.51.100.2", 9));
+    }
+}

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.status;
+
+import io.selvedge.model.Cidr;
+import io.selvedge.model.Problem;
+import io.selvedge.plan.Plan;
+import io.selvedge.replication.trust.View;
+import java.util.SortedMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Raises and clears the faults for problems that prevent a node from applying its records: no valid
+ * plan, overlapping networks, or missing IPv6 support.
+ */
+public record PlanningFaultReporter(ActiveProblems problems) {
+    private static final Logger LOG = LoggerFactory.getLogger(PlanningFaultReporter.class);
+
+    /**
+     * Raises a fault if no plan can be computed from the records, or clears the fault if the
+     * argument is null. The previous plan stays in effect meanwhile.
+     */
+    public void checkPlan(@Nullable RuntimeException cause) {
+        if (cause == null) {
+            problems.clear("plan");
+        } else {
+            LOG.atError()
+                    .setCause(cause)
+                    .log(
+                            "failed to compute a plan (this node's desired network configuration) from"
+                                    + " the current records");
+            problems.set(
+                    "plan",
+                    Problem.error(
+                            "cannot compute a plan from the current records, so the previous plan (this"
+                                    + " node's desired network configuration) stays in effect: "
+                                    + cause));
+        }
+    }
+
+    /**
+     * Raises a fault if the host's own networks overlap the fabric's address ranges, and clears the
+     * fault otherwise.
+     *
+     * @param prefixes maps each overlapping host prefix to the fabric prefix that it overlaps
+     */
+    public void checkUnderlay(SortedMap<Cidr, Cidr> prefixes) {
+        if (prefixes.isEmpty()) {
+            problems.clear("underlay");
+            return;
+        }
+        var overlaps =
+                prefixes.entrySet().stream()
+                        .map(each -> each.getKey() + " overlaps " + each.getValue())
+                        .collect(Collectors.joining(", "));
+        problems.set(
+                "underlay",
+                Problem.error(
+                        "this host's network overlaps the fabric's address range (%s), so fabric nodes or the pods of other clusters in that range are unreachable from here"
+                                .formatted(overlaps),
+                        "renumber one of the networks, or choose a different fabricCIDR when you create the fabric"));
+    }
+
+    /**
+     * Raises a fault if the node was granted an IPv6 fabric address but the kernel has no IPv6
+     * support, and clears the fault otherwise.
+     */
+    public void checkAddress(View view, Plan plan) {
+        var own = view.grant(plan.self());
+        if (own != null
+                && view.settings() != null
+                && own.payload().fabricAddress().isV6()
+                && plan.ownAddress() == null) {
+            problems.set(
+                    "address",
+                    Problem.error(
+                            "IPv6 is disabled on this host, but the fabric uses IPv6 node addresses (fabricCIDR)",
+                            "enable it with 'sysctl -w net.ipv6.conf.all.disable_ipv6=0' and restart the node"));
+        } else {
+            problems.clear("address");
+        }
+    }
+}
