@@ -3,6 +3,7 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.model.Backoff;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
@@ -209,6 +210,8 @@ public enum NftQuotaTrafficAlarm {
         private final AtomicBoolean rearmScheduled = new AtomicBoolean();
         private final AtomicBoolean firing = new AtomicBoolean();
         private volatile boolean installed;
+        private volatile Backoff retry =
+                Backoff.between(Duration.ofSeconds(1), Duration.ofHours(1));
         private volatile long nextArmAt = System.nanoTime();
 
         private ArmedAlarm(
@@ -263,6 +266,11 @@ public enum NftQuotaTrafficAlarm {
                             rearmScheduled.set(false);
                             if (!firing.get()) {
                                 installed = install(false);
+                                retry = installed ? retry.reset() : retry.doubled();
+                                if (!installed) {
+                                    nextArmAt = System.nanoTime() + retry.pause().toNanos();
+                                    rearm();
+                                }
                             }
                         });
             }
@@ -277,7 +285,7 @@ public enum NftQuotaTrafficAlarm {
                 return true;
             } catch (IOException failed) {
                 LOG.atInfo().log(
-                        "failed to install the optional nftables rules of the alarm '{}', continuing without them: {}",
+                        "failed to install the optional nftables rules of the alarm '{}', will retry: {}",
                         quota(),
                         failed.getMessage());
                 return false;

@@ -5,9 +5,11 @@ package io.selvedge.driver.nft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ip.KernelMonitor;
 import io.selvedge.driver.testing.EchoServer;
 import io.selvedge.driver.testing.NetworkNamespace;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,6 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests the alarm for unanswered pod traffic. The node forwards packets between a pod and a peer on
@@ -121,6 +124,18 @@ class NftQuotaTrafficAlarmNetnsIT {
             await().atMost(Duration.ofSeconds(5)).until(() -> traffic.get() == 1);
             assertThat(alarms).hasValue(0);
         }
+    }
+
+    @Test
+    void retriesFailedInstallation(@TempDir Path directory) {
+        var failsOnce =
+                "test -e %s || { touch %1$s; exit 1; }; exec \"$@\""
+                        .formatted(directory.resolve("failed"));
+        var commands =
+                new CommandRunner(List.of("sh", "-c", failsOnce, "sh")).inNamespace(node.path());
+        var alarm = NftQuotaTrafficAlarm.TRAFFIC.arm(commands, () -> null, Duration.ZERO, () -> {});
+        await().until(alarm::isInstalled);
+        assertThat(directory.resolve("failed")).exists();
     }
 
     private String connectFromPod() {
