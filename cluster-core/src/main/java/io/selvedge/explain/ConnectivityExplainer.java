@@ -237,7 +237,7 @@ public final class ConnectivityExplainer {
                 if (from.isV6() == to.isV6()) {
                     var planned = context.plan().filter().get(new AllowedCidrPair(from, to).key());
                     if (planned != null) {
-                        return context.plan().reasonFor(planned);
+                        return planned.reason();
                     }
                 }
             }

@@ -6,6 +6,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource.AllowedCidrPair;
+import io.selvedge.plan.FilterResource.CommunityCidr;
 import io.selvedge.replication.trust.View;
 import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.ArrayList;
@@ -13,6 +14,8 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  * pair: every node may exchange traffic with the nodes in the cloud, and the members of a Community
  * may exchange traffic with each other. If both rules apply, the first is recorded as the reason.
  *
- * <p>A connector relays traffic, so it allows the pairs of all nodes. A relay edge allows the pairs
- * within its Communities, and any other node allows only pairs that include itself.
+ * <p>Every node allows the pairs that include itself. A connector also relays the traffic of all
+ * nodes, and a relay edge the traffic within its Communities. Relayed traffic between two edges
+ * needs no pair, because the edges are listed in their Communities.
  */
 final class AllowRulePlanner {
     private final Subject self;
@@ -29,8 +33,7 @@ final class AllowRulePlanner {
     private final LocalNodeProperties mode;
     private final Map<Subject, @Nullable NodeWithCommunities> parties = new HashMap<>();
     private final Map<String, List<NodeWithCommunities>> members = new HashMap<>();
-    private final Map<String, PlanReason> ownReasons = new HashMap<>();
-    private final Map<String, PlanReason> relayedReasons = new HashMap<>();
+    private final Map<String, List<NodeWithCommunities>> pairedMembers = new HashMap<>();
 
     /**
      * The properties of the local node that determine which pairs it needs.
@@ -60,6 +63,11 @@ final class AllowRulePlanner {
         boolean isCloud() {
             return !grant.payload().isEdge();
         }
+
+        /** Returns whether the node has a pair with each of its partners. */
+        boolean needsPairs() {
+            return isSelf || isCloud();
+        }
     }
 
     /** A CIDR with its text form, cached because many filter keys contain it. */
@@ -76,10 +84,6 @@ final class AllowRulePlanner {
                 && old.payload().isEdge() == now.payload().isEdge()
                 && old.payload().access().denied() == now.payload().access().denied()
                 && communities(node, old, before).equals(communities(node, now, after));
-    }
-
-    static String rule(String community) {
-        return "community " + community;
     }
 
     /** Returns the node's grant and memberships, or null if the node has no grant. */
@@ -116,9 +120,38 @@ final class AllowRulePlanner {
         if (!isRelevant(community)) {
             return List.of();
         }
-        return mode.relays() || party.isSelf()
+        if (!mode.relays() && !party.isSelf()) {
+            return parties(List.of(self));
+        }
+        var all = relevantMembers(community);
+        return party.needsPairs()
+                ? all
+                : pairedMembers.computeIfAbsent(
+                        community,
+                        _ -> all.stream().filter(NodeWithCommunities::needsPairs).toList());
+    }
+
+    /** Returns the members of a Community, or none if its traffic does not pass this node. */
+    List<NodeWithCommunities> relevantMembers(String community) {
+        return isRelevant(community)
                 ? members.computeIfAbsent(community, name -> parties(view.members(name)))
-                : parties(List.of(self));
+                : List.of();
+    }
+
+    /** Returns the entries that let this node relay between an edge and its Communities. */
+    Map<String, PlannedResource<FilterResource>> memberships(NodeWithCommunities party) {
+        var entries = new TreeMap<String, PlannedResource<FilterResource>>();
+        if (mode.relays() && !party.isCloud()) {
+            for (var name : party.communities()) {
+                if (isRelevant(name)) {
+                    for (var cidr : Cidr.widest(party.grant().payload().podCidrs())) {
+                        var member = CommunityCidr.of(name, CommunityCidr.Side.EDGES, cidr);
+                        entries.put(member.key(), new PlannedResource<>(member, reason(name)));
+                    }
+                }
+            }
+        }
+        return entries;
     }
 
     /** Adds the pairs from one node to another, if a rule allows them. */
@@ -158,19 +191,15 @@ final class AllowRulePlanner {
         }
         for (var name : a.communities()) {
             if (b.communities().contains(name) && (own || (mode.relays() && isRelevant(name)))) {
-                return own
-                        ? ownReasons.computeIfAbsent(name, this::completeReason)
-                        : relayedReasons.computeIfAbsent(
-                                name, each -> new PlanReason(rule(each), List.of()));
+                return reason(name);
             }
         }
         return null;
     }
 
-    /** Returns the reason that cites a Community's record, or null if there is no such record. */
-    @Nullable PlanReason completeReason(String name) {
-        var community = view.communities().get(name);
-        return community == null ? null : new PlanReason(rule(name), List.of(community.record()));
+    private PlanReason reason(String community) {
+        var record = Objects.requireNonNull(view.communities().get(community)).record();
+        return new PlanReason("community " + community, List.of(record));
     }
 
     private boolean isRelevant(String community) {

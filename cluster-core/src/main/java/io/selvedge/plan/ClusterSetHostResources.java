@@ -12,6 +12,8 @@ import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.FilterResource.AllowedCidrPair;
 import io.selvedge.plan.FilterResource.AllowedOverlaySender;
+import io.selvedge.plan.FilterResource.CommunityCidr;
+import io.selvedge.plan.FilterResource.CommunityCidr.Side;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpResource.Rule;
 import io.selvedge.replication.trust.ClusterSetView;
@@ -40,12 +42,6 @@ final class ClusterSetHostResources {
     private static final List<Cidr> ANY_SOURCE =
             List.of(Cidr.parse("0.0.0.0/0"), Cidr.parse("::/0"));
 
-    /**
-     * The number of prefixes in one Community above which the host relays between the members'
-     * whole pod CIDRs. The number of pairs is its square, and a member chooses its own prefixes.
-     */
-    private static final int MAX_RELAYED_PREFIXES = 128;
-
     private final ClusterSetPlanner.Inputs in;
     private final ClusterSetView set;
     private final HostNetworkSettings config;
@@ -61,7 +57,7 @@ final class ClusterSetHostResources {
             PersistentSortedMap.empty();
     private final SortedMap<Cidr, List<IpAddress>> connectorsByPrefix = new TreeMap<>();
 
-    /** The IP families of the allowed pairs: true for IPv6, false for IPv4. */
+    /** The IP families of the allowed traffic: true for IPv6, false for IPv4. */
     private final SortedSet<Boolean> families = new TreeSet<>();
 
     ClusterSetHostResources(ClusterSetPlanner.Inputs in, HostNetworkSettings hostConfig) {
@@ -170,7 +166,10 @@ final class ClusterSetHostResources {
     private void planEndpoint(NodeGrant own, TrustedMemberCluster home) {
         for (var community : communitiesOf(own, home)) {
             allowPartners(
-                    community, Cidr.intersection(own.podCidrs(), home.podCidrs(community)), home);
+                    community,
+                    Cidr.intersection(own.podCidrs(), home.podCidrs(community)),
+                    own,
+                    home);
         }
         if (!families.isEmpty()) {
             var reason = new PlanReason("is in a shared Community", home.records());
@@ -230,7 +229,7 @@ final class ClusterSetHostResources {
                 .forEach(address ->
                         add(new IpResource.Address(address, config.ownDevice()), reason));
         for (var community : home.admission().communities().keySet()) {
-            allowPartners(community, home.podCidrs(community), home);
+            allowPartners(community, home.podCidrs(community), own, home);
         }
         if (set.isHost()) {
             allowRelaying();
@@ -282,7 +281,7 @@ final class ClusterSetHostResources {
                         allowSender(remote.admission().controlAddress(each), sources, reason));
     }
 
-    /** Allows the pairs between members, whose traffic a connector of the host may relay. */
+    /** Allows the traffic between members, which a connector of the host may relay. */
     private void allowRelaying() {
         var members = new TreeMap<String, List<TrustedMemberCluster>>();
         for (var cluster : set.clusters().values()) {
@@ -298,39 +297,55 @@ final class ClusterSetHostResources {
             if (clusters.size() > 1) {
                 // Adjacent prefixes merge, even those of different clusters. A packet that returns
                 // to its own cluster fails that cluster's source check.
-                var prefixes = podCidrs(community, clusters);
-                if (prefixes.size() > MAX_RELAYED_PREFIXES) {
-                    // The connectors of both members still check the exact pairs.
-                    var admitted =
-                            Cidr.merged(
-                                    clusters.stream()
-                                            .flatMap(each -> each.admission().podCidrs().stream())
-                                            .toList());
-                    prefixes = admitted.size() < prefixes.size() ? admitted : prefixes;
-                }
-                allow(
-                        prefixes,
-                        prefixes,
+                addMembers(
+                        community,
+                        Side.RELAYED,
+                        podCidrs(community, clusters),
                         new PlanReason("relays shared Community " + community, List.of()));
             }
         });
     }
 
-    private void allowPartners(String community, SortedSet<Cidr> local, TrustedMemberCluster home) {
-        allow(
-                local,
-                podCidrs(community, set.partners()),
-                new PlanReason("shared Community " + community, home.records()));
+    /**
+     * Allows the traffic between some of this cluster's prefixes and the other clusters. Only pairs
+     * match connections that this node has translated, so its own pods get pairs, as do those of
+     * another CNI plugin.
+     */
+    private void allowPartners(
+            String community, SortedSet<Cidr> local, NodeGrant own, TrustedMemberCluster home) {
+        var remote = podCidrs(community, set.partners());
+        var reason = new PlanReason("shared Community " + community, home.records());
+        var relayed = new TreeSet<Cidr>();
+        for (var prefix : local) {
+            if (Stream.concat(own.podCidrs().stream(), in.settings().cloud().pods().stream())
+                    .anyMatch(prefix::overlaps)) {
+                allow(prefix, remote, reason);
+            } else if (remote.stream().anyMatch(each -> each.isV6() == prefix.isV6())) {
+                relayed.add(prefix);
+            }
+        }
+        if (!relayed.isEmpty()) {
+            addMembers(community, Side.LOCAL, Cidr.widest(relayed), reason);
+            addMembers(community, Side.REMOTE, remote, reason);
+        }
     }
 
-    private void allow(SortedSet<Cidr> here, SortedSet<Cidr> there, PlanReason reason) {
-        for (var one : config.supported(here)) {
-            for (var other : there) {
-                if (one.isV6() == other.isV6()) {
-                    families.add(one.isV6());
-                    add(new AllowedCidrPair(one, other), reason);
-                    add(new AllowedCidrPair(other, one), reason);
-                }
+    private void addMembers(
+            String community, Side side, SortedSet<Cidr> prefixes, PlanReason reason) {
+        for (var prefix : config.supported(prefixes)) {
+            if (side != Side.REMOTE) {
+                families.add(prefix.isV6());
+            }
+            add(CommunityCidr.of(community, side, prefix), reason);
+        }
+    }
+
+    private void allow(Cidr here, SortedSet<Cidr> there, PlanReason reason) {
+        for (var other : there) {
+            if (here.isV6() == other.isV6() && config.supports(here)) {
+                families.add(here.isV6());
+                add(new AllowedCidrPair(here, other), reason);
+                add(new AllowedCidrPair(other, here), reason);
             }
         }
     }

@@ -4,13 +4,18 @@ package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.Digests;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -185,6 +190,63 @@ public sealed interface FilterResource extends HostResource {
         }
     }
 
+    /**
+     * A prefix in a Community whose traffic this node relays. Packets pass from the prefix to every
+     * prefix in the {@link Side#partner} of its side. The prefixes of one side must not overlap.
+     *
+     * @param community the name of the Community, or a digest if the name cannot be part of the
+     *     name of an nftables set
+     */
+    record CommunityCidr(String community, Side side, Cidr cidr) implements FilterResource {
+        private static final Pattern USABLE_NAME = Pattern.compile("[a-z0-9.-]{1,100}");
+
+        /** The part of a Community to which a prefix belongs. */
+        public enum Side {
+            /** The edges of a Community within this cluster. */
+            EDGES,
+            /** This cluster's part of a shared Community. */
+            LOCAL,
+            /** The other clusters' part of a shared Community. */
+            REMOTE,
+            /** The member clusters of a shared Community, between which the host cluster relays. */
+            RELAYED;
+
+            /** Returns the side with which this side may exchange traffic. */
+            public Side partner() {
+                return this == LOCAL ? REMOTE : this == REMOTE ? LOCAL : this;
+            }
+        }
+
+        /** Returns the resource for a Community with any name. */
+        public static CommunityCidr of(String name, Side side, Cidr cidr) {
+            return new CommunityCidr(
+                    USABLE_NAME.matcher(name).matches()
+                            ? name
+                            : "_"
+                                    + HexFormat.of()
+                                            .formatHex(
+                                                    Digests.sha256()
+                                                            .digest(
+                                                                    name.getBytes(
+                                                                            StandardCharsets
+                                                                                    .UTF_8))),
+                    side,
+                    cidr);
+        }
+
+        /** Returns whether packets pass between this prefix and another. */
+        public boolean reaches(CommunityCidr other) {
+            return community.equals(other.community)
+                    && side.partner() == other.side
+                    && cidr.isV6() == other.cidr.isV6();
+        }
+
+        @Override
+        public String key() {
+            return "member " + community + " " + side.name().toLowerCase(Locale.ROOT) + " " + cidr;
+        }
+    }
+
     /** A pod CIDR of the local node. */
     record LocalPodCidr(Cidr cidr) implements FilterResource {
         @Override
@@ -194,8 +256,8 @@ public sealed interface FilterResource extends HostResource {
     }
 
     /**
-     * A cluster CIDR that the filter protects. Packets to or from it pass only if a {@link
-     * AllowedCidrPair} allows them, and never outside a tunnel.
+     * A cluster CIDR that the filter protects. Packets to or from it pass only if an {@link
+     * AllowedCidrPair} or a {@link CommunityCidr} allows them, and never outside a tunnel.
      */
     record ClusterCidr(Cidr cidr) implements FilterResource {
         @Override

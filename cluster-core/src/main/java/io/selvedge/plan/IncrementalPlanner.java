@@ -104,8 +104,7 @@ public final class IncrementalPlanner {
                         peers.resources(IkeDaemon.DIRECT),
                         peers.plans(),
                         CloudAccessPlan.NONE,
-                        RemoteClusterPathPlan.NONE,
-                        pairs.relayReasons());
+                        RemoteClusterPathPlan.NONE);
         if (cloudAccess != null) {
             next = cloudAccess.addTo(next, view);
         }

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.model.Cidr;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.AllowRulePlanner.LocalNodeProperties;
@@ -19,20 +18,17 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Incrementally maintains the packet filter of a node's plan: the fixed rules and the pairs of pod
- * CIDRs that may exchange traffic. A node's pairs are recomputed only if its pod CIDRs, its access
- * to the cloud or its memberships changed. Any other new version of a record updates only the pairs
- * whose reasons cite that record.
- *
- * <p>A connector stores the pairs of the whole fabric, which is m(m-1) pairs for a Community of m
- * nodes. At about 200 bytes per pair, this quadratic growth limits the size of a Community.
- * Everything else grows linearly with the number of nodes.
+ * Incrementally maintains the packet filter of a node's plan: the fixed rules, the pairs of pod
+ * CIDRs that may exchange traffic, and the members of the Communities that the node relays. A
+ * node's entries are recomputed only if its pod CIDRs, its access to the cloud or its memberships
+ * changed. Any other new version of a record updates only the entries whose reasons cite that
+ * record. The filter grows linearly with the number of edges.
  */
 final class PacketFilterPlanner {
     private final Subject self;
     private PersistentSortedMap<String, PlannedResource<FilterResource>> filter =
             PersistentSortedMap.empty();
-    private PersistentSortedMap<String, PlanReason> relayReasons = PersistentSortedMap.empty();
+
     private @Nullable BaseNodePlan baseline;
     private @Nullable LocalNodeProperties mode;
 
@@ -44,14 +40,9 @@ final class PacketFilterPlanner {
         return filter;
     }
 
-    /** Returns the value for {@link Plan#relayReasons}. */
-    PersistentSortedMap<String, PlanReason> relayReasons() {
-        return relayReasons;
-    }
-
     void reset() {
         filter = PersistentSortedMap.empty();
-        relayReasons = PersistentSortedMap.empty();
+
         baseline = null;
     }
 
@@ -63,18 +54,17 @@ final class PacketFilterPlanner {
                 || !newMode.equals(mode)
                 || (newMode.relayEdge() && !AllowRulePlanner.hasSamePairs(self, before, view))) {
             filter = newBaseline.filter();
-            relayReasons = PersistentSortedMap.empty();
+
             mode = newMode;
             addPairs(rules, newMode.relays() ? view.grants().keySet() : Set.of(self));
-            updateRelayReasons(rules, view.communities().keySet());
+
         } else if (!changes.grants().isEmpty()
                 || !changes.communities().isEmpty()
                 || !newBaseline.equals(baseline)) {
             var changed = nodesWithOtherPairs(before, view, changes);
-            removeStale(before, changed, newBaseline);
+            removeStale(new AllowRulePlanner(self, before, newMode), changed, newBaseline);
             addPairs(rules, changed);
             updateReasons(rules, changes, changed);
-            updateRelayReasons(rules, changes.communities());
         }
         baseline = newBaseline;
     }
@@ -91,12 +81,17 @@ final class PacketFilterPlanner {
         return nodes;
     }
 
-    /** Removes the pairs of the nodes' previous pod CIDRs, and replaces the baseline. */
-    private void removeStale(View before, Set<Subject> nodes, BaseNodePlan newBaseline) {
+    /** Removes the nodes' previous entries, and replaces the baseline. */
+    private void removeStale(
+            AllowRulePlanner before, Set<Subject> nodes, BaseNodePlan newBaseline) {
         var changes = new TreeMap<String, @Nullable PlannedResource<FilterResource>>();
         for (var node : nodes) {
-            var grant = before.grant(node);
-            for (var cidr : grant == null ? Set.<Cidr>of() : grant.payload().podCidrs()) {
+            var party = before.party(node);
+            if (party == null) {
+                continue;
+            }
+            before.memberships(party).keySet().forEach(key -> changes.put(key, null));
+            for (var cidr : party.grant().payload().podCidrs()) {
                 // A pair exists in both directions or not at all, and no two nodes share a CIDR.
                 for (var pair : AllowedCidrPair.from(cidr, filter)) {
                     changes.put(pair.key(), null);
@@ -111,7 +106,7 @@ final class PacketFilterPlanner {
         filter = filter.withAll(changes);
     }
 
-    /** Adds all pairs of the nodes, in one batch of mostly adjacent keys for each node. */
+    /** Adds all entries of the nodes, in one batch of mostly adjacent keys for each node. */
     private void addPairs(AllowRulePlanner rules, Set<Subject> nodes) {
         var included = new HashSet<>(nodes);
         for (var node : nodes) {
@@ -122,11 +117,12 @@ final class PacketFilterPlanner {
                     partners.addAll(rules.communityPartners(party, community));
                 }
                 allow(rules, party, partners, included);
+                filter = filter.withAll(rules.memberships(party));
             }
         }
     }
 
-    /** Updates the pairs whose reasons cite a record of which only the version has changed. */
+    /** Updates the entries whose reasons cite a record of which only the version has changed. */
     private void updateReasons(AllowRulePlanner rules, Changes changes, Set<Subject> done) {
         for (var node : changes.grants()) {
             var party = done.contains(node) ? null : rules.party(node);
@@ -134,12 +130,13 @@ final class PacketFilterPlanner {
                 allow(rules, party, rules.cloudPartners(party), Set.of());
             }
         }
-        var own = changes.communities().isEmpty() ? null : rules.party(self);
-        if (own != null) {
-            own.communities().stream()
-                    .filter(changes.communities()::contains)
-                    .forEach(name ->
-                            allow(rules, own, rules.communityPartners(own, name), Set.of()));
+        for (var name : changes.communities()) {
+            for (var member : rules.relevantMembers(name)) {
+                filter = filter.withAll(rules.memberships(member));
+                if (member.needsPairs()) {
+                    allow(rules, member, rules.communityPartners(member, name), Set.of());
+                }
+            }
         }
     }
 
@@ -161,15 +158,6 @@ final class PacketFilterPlanner {
             }
         }
         filter = filter.withAll(pairs);
-    }
-
-    private void updateRelayReasons(AllowRulePlanner rules, Set<String> communities) {
-        if (mode != null && mode.relays()) {
-            for (var name : communities) {
-                relayReasons =
-                        relayReasons.with(AllowRulePlanner.rule(name), rules.completeReason(name));
-            }
-        }
     }
 
     private static Set<Subject> listedMembers(View view, String community) {

@@ -24,8 +24,6 @@ import org.jspecify.annotations.Nullable;
  * @param direct the resources of the IKE daemon for direct tunnels
  * @param peers the plan for each peer, by subject
  * @param clusterPaths the remote clusters to reach; their connections are part of {@code relay}
- * @param relayReasons the complete reasons for the pairs that this node only relays, by rule; see
- *     {@link #reasonFor}
  */
 public record Plan(
         Subject self,
@@ -37,10 +35,9 @@ public record Plan(
         PersistentSortedMap<String, PlannedResource<IpsecResource>> direct,
         PersistentSortedMap<Subject, PeerPlan> peers,
         CloudAccessPlan cloud,
-        RemoteClusterPathPlan clusterPaths,
-        PersistentSortedMap<String, PlanReason> relayReasons) {
+        RemoteClusterPathPlan clusterPaths) {
 
-    /** Creates a plan without remote clusters and relayed pairs from any sorted maps. */
+    /** Creates a plan without remote clusters from any sorted maps. */
     public Plan(
             Subject self,
             @Nullable IpAddress ownAddress,
@@ -61,20 +58,7 @@ public record Plan(
                 PersistentSortedMap.copyOf(direct),
                 PersistentSortedMap.copyOf(peers),
                 cloud,
-                RemoteClusterPathPlan.NONE,
-                PersistentSortedMap.empty());
-    }
-
-    /**
-     * Returns the reason for one of this plan's resources, with all its records. A pair between two
-     * other nodes names only its rule, because a new version of a Community would otherwise change
-     * all pairs of its members.
-     */
-    public PlanReason reasonFor(PlannedResource<?> planned) {
-        var reason = planned.reason();
-        return reason.records().isEmpty()
-                ? relayReasons.getOrDefault(reason.rule(), reason)
-                : reason;
+                RemoteClusterPathPlan.NONE);
     }
 
     /** Returns a copy with paths to remote clusters and the IKE connections that they need. */
@@ -100,8 +84,7 @@ public record Plan(
                 otherDirect,
                 otherPeers,
                 cloud,
-                paths,
-                relayReasons);
+                paths);
     }
 
     /**
@@ -143,8 +126,7 @@ public record Plan(
                 direct,
                 peers,
                 otherCloud,
-                clusterPaths,
-                relayReasons);
+                clusterPaths);
     }
 
     /**

@@ -155,10 +155,12 @@ public record UnderlayPrefixesAndRoutes(SortedSet<Cidr> prefixes, SortedMap<Cidr
     private static boolean hasRemotePeers(Cidr prefix, Plan plan, View view) {
         var remote = view.clusterSet().remoteCidrs().stream().filter(prefix::overlaps).toList();
         return !remote.isEmpty()
-                && plan.filter().values().stream()
-                        .anyMatch(each ->
-                                each.resource() instanceof FilterResource.AllowedCidrPair(_, var to)
-                                        && to.overlaps(prefix)
-                                        && remote.stream().anyMatch(to::overlaps));
+                && Stream.concat(
+                                plan.resources(FilterResource.AllowedCidrPair.class).stream()
+                                        .map(FilterResource.AllowedCidrPair::destination),
+                                plan.resources(FilterResource.CommunityCidr.class).stream()
+                                        .map(FilterResource.CommunityCidr::cidr))
+                        .anyMatch(to ->
+                                to.overlaps(prefix) && remote.stream().anyMatch(to::overlaps));
     }
 }

@@ -44,7 +44,7 @@ final class PlanDiffSummary {
             Function<Plan, PersistentSortedMap<String, PlannedResource<R>>> part) {
         var now = part.apply(next);
         if (before == null) {
-            now.values().forEach(planned -> countAdded(next, planned));
+            now.values().forEach(this::countAdded);
             return;
         }
         var old = part.apply(before);
@@ -52,11 +52,11 @@ final class PlanDiffSummary {
             var planned = now.get(key);
             var previous = old.get(key);
             if (planned != null && previous == null) {
-                countAdded(next, planned);
+                countAdded(planned);
             } else if (planned == null && previous != null) {
                 removed++;
                 if (removedFor == null) {
-                    var reason = before.reasonFor(previous);
+                    var reason = previous.reason();
                     removedFor =
                             ReportCause.of("no longer applies: " + reason.rule(), reason.records());
                 }
@@ -64,10 +64,10 @@ final class PlanDiffSummary {
         }
     }
 
-    private void countAdded(Plan plan, PlannedResource<?> planned) {
+    private void countAdded(PlannedResource<?> planned) {
         added++;
         if (addedFor == null) {
-            var reason = plan.reasonFor(planned);
+            var reason = planned.reason();
             addedFor = ReportCause.of(reason.rule(), reason.records());
         }
     }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import static io.selvedge.plan.Fabrics.allows;
 import static io.selvedge.plan.OverlayCluster.AGENT;
 import static io.selvedge.plan.OverlayCluster.CONNECTOR;
 import static io.selvedge.plan.OverlayCluster.EDGE;
@@ -48,11 +49,6 @@ class ClusterSetPlannerTest {
                 .filter(type::isInstance)
                 .map(type::cast)
                 .toList();
-    }
-
-    private static boolean allows(Plan plan, Cidr from, Cidr to) {
-        return all(plan, AllowedCidrPair.class).stream()
-                .anyMatch(pair -> pair.source().contains(from) && pair.destination().contains(to));
     }
 
     private static List<Cidr> sources(Plan plan, IpAddress sender) {
@@ -144,6 +140,8 @@ class ClusterSetPlannerTest {
         assertThat(view.clusterSet().translation().translates()).isTrue();
         assertThat(all(MEMBER.plan(CONNECTOR, view), FilterResource.AllowedCidrPair.class))
                 .noneMatch(pair -> pair.destination().overlaps(lan));
+        assertThat(all(MEMBER.plan(CONNECTOR, view), FilterResource.CommunityCidr.class))
+                .noneMatch(member -> member.cidr().overlaps(lan));
     }
 
     private static View translatedByHost(String local, String exposed) {
@@ -294,7 +292,10 @@ class ClusterSetPlannerTest {
         assertThat(allows(plan, MEMBER.pods(EDGE, false), scattered.last())).isTrue();
         assertThat(allows(plan, HOST.pods(EDGE, false), scattered.last())).isTrue();
         assertThat(allows(plan, HOST.pods(EDGE, false), FLANNEL.range(false))).isFalse();
-        assertThat(all(plan, AllowedCidrPair.class).size()).isLessThan(10 * scattered.size());
+        assertThat(
+                        all(plan, AllowedCidrPair.class).size()
+                                + all(plan, FilterResource.CommunityCidr.class).size())
+                .isLessThan(10 * scattered.size());
     }
 
     @Test

@@ -310,4 +310,16 @@ public final class Fabrics {
                         payload.type(), subject, writer, scope, new RecordVersion(1, sequence)),
                 payload);
     }
+
+    /** Returns whether a plan's filter passes all packets from one prefix to another. */
+    public static boolean allows(Plan plan, Cidr from, Cidr to) {
+        var members = plan.resources(FilterResource.CommunityCidr.class);
+        return plan.resources(FilterResource.AllowedCidrPair.class).stream()
+                        .anyMatch(pair ->
+                                pair.source().contains(from) && pair.destination().contains(to))
+                || members.stream()
+                        .filter(source -> source.cidr().contains(from))
+                        .flatMap(source -> members.stream().filter(source::reaches))
+                        .anyMatch(target -> target.cidr().contains(to));
+    }
 }

@@ -17,11 +17,11 @@ import io.selvedge.model.Subject;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.FilterResource.AllowedCidrPair;
+import io.selvedge.plan.FilterResource.CommunityCidr;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.trust.View;
 import io.selvedge.testing.TestPayloads;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -201,13 +201,18 @@ class IncrementalPlannerProperties {
     }
 
     @Test
-    void relayedPairCitesCurrentVersionOfItsCommunity() {
+    void memberCitesCurrentVersionOfItsCommunity() {
         var view = Fabrics.view(fabric());
         var plan = Fabrics.plan(0, view);
-        var pair = plan.filter().get(new AllowedCidrPair(Fabrics.pods(1), Fabrics.pods(2)).key());
+        var member =
+                plan.filter()
+                        .get(
+                                CommunityCidr.of(
+                                                "line-0", CommunityCidr.Side.EDGES, Fabrics.pods(1))
+                                        .key());
         var community = Objects.requireNonNull(view.communities().get("line-0"));
 
-        assertThat(plan.reasonFor(Objects.requireNonNull(pair)))
+        assertThat(Objects.requireNonNull(member).reason())
                 .isEqualTo(new PlanReason("community line-0", List.of(community.record())));
     }
 
@@ -324,19 +329,10 @@ class IncrementalPlannerProperties {
     }
 
     @Test
-    void connectorAllowsEachCommunityPairOnce() {
-        var view = Fabrics.view(fabric());
-        var pairs = new HashSet<AllowedCidrPair>();
-        Fabrics.plan(0, view)
-                .filter()
-                .values()
-                .forEach(planned -> {
-                    if (planned.resource() instanceof AllowedCidrPair pair) {
-                        assertThat(pairs.add(pair)).isTrue();
-                    }
-                });
-        // One pair for the connector itself, two for each of the six edges, and two for each of the
-        // 6 + 3 - 1 edge pairs that share a Community.
-        assertThat(pairs).hasSize(1 + 2 * 6 + 2 * 8);
+    void connectorHasOneEntryForEachMembership() {
+        var plan = Fabrics.plan(0, Fabrics.view(fabric()));
+        // One pair for the connector itself, and two for each of the six edges.
+        assertThat(plan.resources(AllowedCidrPair.class)).hasSize(1 + 2 * 6);
+        assertThat(plan.resources(CommunityCidr.class)).hasSize(4 + 3);
     }
 }

@@ -137,7 +137,11 @@ class PlanProperties {
                     boolean arePeers = shareCommunity || backbone(fabric, a, b);
                     assertThat(plan.peers().containsKey(Fabrics.subject(b))).isEqualTo(arePeers);
                     assertThat(plan.filter().containsKey(allowed)).isEqualTo(shareCommunity);
-                    assertThat(Fabrics.plan(0, view).filter().containsKey(allowed))
+                    assertThat(
+                                    Fabrics.allows(
+                                            Fabrics.plan(0, view),
+                                            Fabrics.pods(a),
+                                            Fabrics.pods(b)))
                             .as("the relay")
                             .isEqualTo(shareCommunity);
                 }
@@ -208,7 +212,7 @@ class PlanProperties {
         var records = new TreeSet<String>();
         Stream.of(plan.ip(), plan.filter(), plan.cni(), plan.relay(), plan.direct())
                 .flatMap(resources -> resources.values().stream())
-                .forEach(planned -> records.addAll(plan.reasonFor(planned).records()));
+                .forEach(planned -> records.addAll(planned.reason().records()));
         plan.peers().values().forEach(peer -> records.addAll(peer.reason().records()));
         return records;
     }

@@ -159,13 +159,13 @@ final class PlanDiffCalculator {
         for (var key : keys) {
             var planned = old.get(key);
             if (planned != null && !now.containsKey(key)) {
-                changes.add(change(ChangeKind.REMOVE, part, key, oldPlan.reasonFor(planned)));
+                changes.add(change(ChangeKind.REMOVE, part, key, planned.reason()));
             }
         }
         for (var key : keys) {
             var planned = now.get(key);
             if (planned != null && !old.containsKey(key)) {
-                changes.add(change(ChangeKind.ADD, part, key, newPlan.reasonFor(planned)));
+                changes.add(change(ChangeKind.ADD, part, key, planned.reason()));
             }
         }
     }

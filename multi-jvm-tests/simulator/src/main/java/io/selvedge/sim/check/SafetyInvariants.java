@@ -221,9 +221,7 @@ public final class SafetyInvariants implements InvariantObserver {
                                     .formatted(node.number(), peer));
         }
         plan.ip().values().forEach(each -> checkReason(node, each));
-        plan.filter()
-                .values()
-                .forEach(each -> checkReason(node, plan.reasonFor(each), each.resource()));
+        plan.filter().values().forEach(each -> checkReason(node, each));
         plan.cni().values().forEach(each -> checkReason(node, each));
         plan.relay().values().forEach(each -> checkReason(node, each));
         plan.direct().values().forEach(each -> checkReason(node, each));

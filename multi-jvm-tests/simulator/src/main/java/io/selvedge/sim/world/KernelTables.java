@@ -60,11 +60,13 @@ public record KernelTables(
         var protectedCidrs = new ArrayList<Cidr>();
         var fabric = new ArrayList<Cidr>();
         var pairs = new HashSet<FilterResource.AllowedCidrPair>();
+        var members = new ArrayList<FilterResource.CommunityCidr>();
         boolean filtered = false;
         for (var resource : host.filter().installed()) {
             switch (resource) {
                 case FilterResource.FixedRules _ -> filtered = true;
                 case FilterResource.AllowedCidrPair pair -> pairs.add(pair);
+                case FilterResource.CommunityCidr member -> members.add(member);
                 case FilterResource.ClusterCidr(var cidr) -> protectedCidrs.add(cidr);
                 case FilterResource.FabricCidr(var cidr) -> {
                     protectedCidrs.add(cidr);
@@ -79,6 +81,12 @@ public record KernelTables(
                         FilterResource.AllowedOverlaySender _,
                         FilterResource.UnallocatedLanOverlap _ -> {}
             }
+        }
+        for (var from : members) {
+            members.stream()
+                    .filter(from::reaches)
+                    .forEach(to ->
+                            pairs.add(new FilterResource.AllowedCidrPair(from.cidr(), to.cidr())));
         }
         var unreachable = new ArrayList<Cidr>();
         var addresses = new ArrayList<IpAddress>();

@@ -3,6 +3,7 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.FilterResource.CommunityCidr;
 import io.selvedge.plan.FilterResource.FixedRules;
 import java.util.Collection;
 import java.util.List;
@@ -27,10 +28,18 @@ final class FilterTableBuilder {
     static NftTable of(@Nullable FixedRules rules, Collection<FilterResource> resources) {
         var elements = new NftElementIndex();
         elements.merge(resources.stream().flatMap(NftFilterElement::of), (_, _) -> {});
-        return of(rules, elements);
+        var communities = new CommunitySets();
+        communities.change(
+                List.of(),
+                resources.stream()
+                        .filter(CommunityCidr.class::isInstance)
+                        .map(CommunityCidr.class::cast)
+                        .toList());
+        return of(rules, elements, communities);
     }
 
-    static NftTable of(@Nullable FixedRules rules, NftElementIndex elements) {
+    static NftTable of(
+            @Nullable FixedRules rules, NftElementIndex elements, CommunitySets communities) {
         var table = NftTable.builder(NftTableName.FILTER);
         var bySet =
                 elements.elements()
@@ -59,6 +68,7 @@ final class FilterTableBuilder {
                     DroppedTrafficPrefixes.set(v6),
                     pair + "; size " + DroppedTrafficPrefixes.MAX_COUNTED + "; flags dynamic");
         }
+        communities.addTo(table);
         if (rules != null) {
             NftRules.addTo(table, rules);
         }

@@ -10,7 +10,8 @@ import java.util.Set;
  * The structure of an nftables table in the kernel, without the elements of its sets.
  *
  * @param dormant whether the table's base chains are disabled
- * @param objects the kind of each named object: {@code set}, {@code counter} or {@code quota}
+ * @param objects the kind of each named object: {@code set}, {@code map}, {@code counter} or {@code
+ *     quota}
  * @param edited the chains whose hook or rules have changed although their comments have not
  */
 public record InstalledNftTable(
@@ -56,7 +57,7 @@ public record InstalledNftTable(
         var table = " " + desired.name().fullName() + " ";
         objects.forEach((name, kind) -> {
             if (desired.elements().containsKey(name)) {
-                flushes.append("flush set" + table + name + "\n");
+                flushes.append("flush " + kind + table + name + "\n");
             } else if (!shared && !desired.objects().containsKey(name)) {
                 deletions.append("delete " + kind + table + name + "\n");
             }

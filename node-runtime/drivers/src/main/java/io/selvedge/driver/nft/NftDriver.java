@@ -7,6 +7,7 @@ import io.selvedge.driver.Driver;
 import io.selvedge.driver.KernelReadCache;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.FilterResource.CommunityCidr;
 import io.selvedge.plan.FilterResource.FixedRules;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
@@ -28,9 +29,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reconciles the packet filter table {@code inet selvedge}.
  *
- * <p>Each diff is one transaction, so the filter is never absent. The driver remembers the set
- * elements, and reads them again only if another program may have changed them. The drop counters
- * may be read from any thread.
+ * <p>Each diff takes effect in one transaction, so the filter is never absent. The driver remembers
+ * the set elements, and reads them again only if another program may have changed them. The drop
+ * counters may be read from any thread.
  */
 public final class NftDriver implements Driver<FilterResource>, DropCounters {
     /** Represents rules or elements that only a rewrite of the table can remove. */
@@ -43,6 +44,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
     /** The filter in the kernel. */
     private static final class InstalledFilter {
         final NftElementIndex elements = new NftElementIndex();
+        final CommunitySets communities = new CommunitySets();
         @Nullable InstalledNftTable table;
 
         /** The planned rules that the table was found to have, if any. */
@@ -89,16 +91,25 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
             throws IOException {
         var found = new ArrayList<HostResource>();
         var installed = installed();
+        var rules = fixedRules(desired.values());
+        if (installed.rules != null && !installed.rules.equals(rules)) {
+            known = null;
+            cache.clear();
+            installed = installed();
+        }
         var table = installed.table;
         if (table == null) {
             return found;
         }
-        var rules = fixedRules(desired.values());
         boolean current =
                 !desired.isEmpty()
                         && !installed.hasInvalidElements
                         && ((rules != null && rules.equals(installed.rules))
-                                || table.matches(FilterTableBuilder.of(rules, List.of())));
+                                || table.matches(
+                                        FilterTableBuilder.of(
+                                                rules,
+                                                new NftElementIndex(),
+                                                installed.communities)));
         installed.rules = current ? rules : null;
         if (!current) {
             found.add(UNKNOWN_RULES);
@@ -107,17 +118,19 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
         }
         var planned = new NftElementIndex();
         elements(desired.values()).forEach(planned::add);
-        var surplus = installed.elements.elements().filter(each -> !planned.covers(each)).toList();
+        var elements = installed.elements;
+        var surplus = elements.elements().filter(each -> !planned.covers(each)).toList();
         // A planned element that only surplus elements cover must be added when these are removed.
-        surplus.forEach(installed.elements::remove);
+        surplus.forEach(elements::remove);
         desired.values()
                 .forEach(each -> {
-                    if (NftFilterElement.of(each.resource()).anyMatch(installed.elements::covers)) {
+                    if (NftFilterElement.of(each.resource()).anyMatch(elements::covers)) {
                         found.add(each.resource());
                     }
                 });
-        surplus.forEach(installed.elements::add);
+        surplus.forEach(elements::add);
         surplus.forEach(each -> found.add(each.resource()));
+        found.addAll(installed.communities.members());
         return found;
     }
 
@@ -137,37 +150,53 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
         installed.elements.merge(
                 elements(diff.add()),
                 (element, added) -> changes.merge(element, added, (_, _) -> null));
+        var communities =
+                installed.communities.change(
+                        diff.removed(CommunityCidr.class), diff.added(CommunityCidr.class));
         var rules = fixedRules(diff.add());
         try (var nftables = new Nftables(commands)) {
             if (rules == null
                     && installed.table != null
                     && !diff.remove().contains(UNKNOWN_RULES)) {
-                update(nftables, installed, changes);
-            } else if (rules == null && installed.elements.elements().findAny().isEmpty()) {
+                update(nftables, installed, changes, communities);
+            } else if (rules == null
+                    && installed.elements.elements().findAny().isEmpty()
+                    && installed.communities.members().isEmpty()) {
                 nftables.delete(NftTableName.FILTER);
             } else {
-                nftables.install(FilterTableBuilder.of(rules, installed.elements));
+                nftables.install(
+                        FilterTableBuilder.of(rules, installed.elements, installed.communities));
             }
         }
     }
 
     /** Adds the elements that are mapped to true, and deletes the others. */
     private void update(
-            Nftables nftables, InstalledFilter installed, Map<NftFilterElement, Boolean> changes)
+            Nftables nftables,
+            InstalledFilter installed,
+            Map<NftFilterElement, Boolean> changes,
+            CommunitySets.Change communities)
             throws IOException {
-        var transaction = new NftTransaction();
+        var transaction = communities.transaction();
         bySet(changes, false)
                 .forEach((set, all) -> transaction.deleteElements(NftTableName.FILTER, set, all));
         bySet(changes, true)
                 .forEach((set, all) -> transaction.addElements(NftTableName.FILTER, set, all));
         try {
+            if (!communities.declarations().objects().isEmpty()) {
+                nftables.extend(communities.declarations());
+                installed.generation++;
+            }
             installed.generation += nftables.commit(transaction) > 0 ? 1 : 0;
-            known = installed;
-        } catch (Netlink.RejectedException otherElements) {
+            // Only verified rules make the outdated structure in installed.table irrelevant.
+            known = installed.rules == null ? null : installed;
+        } catch (Netlink.RejectedException | NftCommand.RejectedScriptException otherElements) {
             if (installed.rules == null) {
                 throw otherElements;
             }
-            nftables.install(FilterTableBuilder.of(installed.rules, installed.elements));
+            nftables.install(
+                    FilterTableBuilder.of(
+                            installed.rules, installed.elements, installed.communities));
         }
     }
 
@@ -210,6 +239,9 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
                     }
                 }
             }
+        }
+        if (filter.table != null) {
+            filter.hasInvalidElements |= !filter.communities.read(nftables, filter.table);
         }
         return filter;
     }

@@ -33,6 +33,8 @@ public record NftElement(Bytes key, ValueKind kind, Bytes value) {
         CHAIN,
         /** The first key after an interval, in a set whose key has one field. */
         INTERVAL_END,
+        /** The first key after an interval of a verdict map, followed by the name of a chain. */
+        INTERVAL_END_AND_CHAIN,
         /** The last key of a range, in a set whose key has several fields. */
         LAST_KEY
     }
@@ -56,6 +58,28 @@ public record NftElement(Bytes key, ValueKind kind, Bytes value) {
             }
         }
         return of(cidr.base().bytes());
+    }
+
+    /** Returns the entry of a verdict map that jumps to a chain for this {@link #interval}. */
+    NftElement withJump(String chain) {
+        var name = Bytes.of(chain.getBytes(StandardCharsets.UTF_8));
+        return kind == ValueKind.INTERVAL_END
+                ? new NftElement(
+                        key, ValueKind.INTERVAL_END_AND_CHAIN, Bytes.concat(List.of(value, name)))
+                : jump(key, chain);
+    }
+
+    /** Returns the chain to which this element jumps, or an empty string. */
+    String chain() {
+        int start = kind == ValueKind.CHAIN ? 0 : hasEnd() ? key.size() : value.size();
+        return new String(value.toArray(), start, value.size() - start, StandardCharsets.UTF_8);
+    }
+
+    /**
+     * Returns whether this element is an interval whose end is a separate element in the kernel.
+     */
+    boolean hasEnd() {
+        return kind == ValueKind.INTERVAL_END || kind == ValueKind.INTERVAL_END_AND_CHAIN;
     }
 
     /** Returns the element of an interval set whose key is some bytes followed by addresses. */
@@ -85,21 +109,21 @@ public record NftElement(Bytes key, ValueKind kind, Bytes value) {
     /** Appends this element to a list of elements. A deletion identifies a map entry by its key. */
     void write(NetlinkRequest request, boolean adding) {
         request.begin(1).begin(KEY).put(1, key.toArray()).end();
-        if (kind == ValueKind.INTERVAL_END) {
-            request.end()
-                    .begin(1)
-                    .begin(KEY)
-                    .put(1, value.toArray())
-                    .end()
-                    .number(FLAGS, INTERVAL_END);
-        } else if (kind == ValueKind.LAST_KEY) {
+        if (kind == ValueKind.LAST_KEY) {
             request.begin(KEY_END).put(1, value.toArray()).end();
         } else if (kind == ValueKind.DATA && adding) {
             request.begin(DATA).put(1, value.toArray()).end();
-        } else if (kind == ValueKind.CHAIN && adding) {
-            var chain = new String(value.toArray(), StandardCharsets.UTF_8);
-            NftTransaction.writeVerdict(request.begin(DATA), NftTransaction.JUMP, chain);
+        } else if (adding && !chain().isEmpty()) {
+            NftTransaction.writeVerdict(request.begin(DATA), NftTransaction.JUMP, chain());
             request.end();
+        }
+        if (hasEnd()) {
+            request.end()
+                    .begin(1)
+                    .begin(KEY)
+                    .put(1, Arrays.copyOf(value.toArray(), key.size()))
+                    .end()
+                    .number(FLAGS, INTERVAL_END);
         }
         request.end();
     }
@@ -137,10 +161,14 @@ public record NftElement(Bytes key, ValueKind kind, Bytes value) {
         for (var start : all) {
             if (start.kind != ValueKind.INTERVAL_END) {
                 var end = keys.higher(start);
-                intervals.add(
+                var interval =
                         end == null
                                 ? start
-                                : new NftElement(start.key, ValueKind.INTERVAL_END, end.key));
+                                : new NftElement(start.key, ValueKind.INTERVAL_END, end.key);
+                intervals.add(
+                        start.kind == ValueKind.CHAIN
+                                ? interval.withJump(start.chain())
+                                : interval);
             }
         }
         return intervals;

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
  * An element of one of the packet filter's nftables sets, either planned or read from the kernel.
  */
 record NftFilterElement(PacketFilterPrefixSet set, FilterElementCidrs tuple) {
-    /** Returns the set element for a filter resource. The fixed rules have none. */
+    /**
+     * Returns the set element for a filter resource. The fixed rules and the members of {@link
+     * CommunitySets} have none.
+     */
     static Stream<NftFilterElement> of(FilterResource resource) {
         return switch (resource) {
             case FilterResource.AllowedCidrPair(var source, var destination) ->
@@ -41,7 +44,7 @@ record NftFilterElement(PacketFilterPrefixSet set, FilterElementCidrs tuple) {
             case FilterResource.UnallocatedLanOverlap(var cidr) ->
                     of(PacketFilterPrefixSet.LAN, cidr);
             case FilterResource.ServiceCidr(var cidr) -> of(PacketFilterPrefixSet.SERVICES, cidr);
-            case FilterResource.FixedRules _ -> Stream.of();
+            case FilterResource.FixedRules _, FilterResource.CommunityCidr _ -> Stream.of();
         };
     }
 
@@ -89,6 +92,12 @@ record NftFilterElement(PacketFilterPrefixSet set, FilterElementCidrs tuple) {
         return exact && !(set.listsSenders() && source.length() < source.base().bits())
                 ? decoded
                 : null;
+    }
+
+    /** Decodes an element of an interval set of addresses, or returns null if it is no prefix. */
+    static @Nullable Cidr decodePrefix(NftElement element) {
+        var decoded = decode(PacketFilterPrefixSet.CLUSTER, element.key().size() > 4, element);
+        return decoded == null ? null : decoded.tuple().sides().getFirst();
     }
 
     /**

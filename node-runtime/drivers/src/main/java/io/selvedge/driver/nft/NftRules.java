@@ -92,6 +92,7 @@ final class NftRules {
     private void baseChains() {
         var forward = new ArrayList<>(List.of(mssClampRule()));
         forward.add("IP saddr . IP daddr @allowed_pairsN accept");
+        forward.add(CommunitySets.JUMP);
         forward.add("oifname != " + internalDevices + " IP saddr @own_podsN IP daddr @lanN accept");
         forward.add(
                 "iifname != "

@@ -31,6 +31,7 @@ public record NftTable(
         Map<String, Chain> chains,
         Map<String, List<String>> elements) {
     private static final int ELEMENTS_PER_LINE = 200;
+    private static final Pattern SET_REFERENCE = Pattern.compile("@([\\w.-]+)");
     private static final Pattern SET_PER_FAMILY = Pattern.compile("(@[a-z_]+)N\\b");
 
     /** The declaration of a named object, such as kind {@code set} with body {@code type mark}. */
@@ -53,8 +54,12 @@ public record NftTable(
         var rules = Objects.requireNonNullElse(chain.rules(), List.<String>of());
         var text = chain.hook() + rules;
         var digested = new StringBuilder(text);
-        objects.forEach((object, declaration) ->
-                digested.append(text.contains("@" + object) ? declaration.body() : ""));
+        SET_REFERENCE
+                .matcher(text)
+                .results()
+                .map(match -> objects.get(match.group(1)))
+                .filter(Objects::nonNull)
+                .forEach(set -> digested.append(set.body()));
         return Collections.nCopies(rules.size(), Digests.shortHex(digested.toString()));
     }
 

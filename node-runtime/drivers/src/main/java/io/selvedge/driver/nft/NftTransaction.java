@@ -145,7 +145,7 @@ public final class NftTransaction {
     private void writeElements(
             NftTableName table, String set, int type, int flags, Collection<NftElement> elements) {
         var all = new ArrayList<>(elements);
-        if (all.stream().anyMatch(each -> each.kind() == NftElement.ValueKind.INTERVAL_END)) {
+        if (all.stream().anyMatch(NftElement::hasEnd)) {
             // The kernel accepts an interval without an end only as the last element.
             all.sort(NftElement::compareKeys);
         }

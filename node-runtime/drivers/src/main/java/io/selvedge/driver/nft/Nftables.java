@@ -40,6 +40,11 @@ public final class Nftables implements AutoCloseable {
     private static final int COUNTER = 1;
     private static final int QUOTA = 2;
 
+    /** The flag of a set that is part of a rule. */
+    private static final int ANONYMOUS = 1;
+
+    private static final int MAP = 8;
+
     /** The number of attempts to read objects while other programs change nftables. */
     private static final int MAX_READ_ATTEMPTS = 10;
 
@@ -139,10 +144,10 @@ public final class Nftables implements AutoCloseable {
             }
         });
         var objects = new HashMap<String, String>();
-        // The lowest flag marks an anonymous set, which is part of a rule.
-        dump(table, GET_SET, each -> (each.get(3).number() & 1) == 0 ? each.get(2).text() : "")
-                .forEach(name -> objects.put(name, "set"));
-        objects.remove("");
+        dump(table, GET_SET, each -> Map.entry(each.get(2).text(), each.get(3).number())).stream()
+                .filter(set -> (set.getValue() & ANONYMOUS) == 0)
+                .forEach(set ->
+                        objects.put(set.getKey(), (set.getValue() & MAP) == 0 ? "set" : "map"));
         dump(
                         table,
                         GET_OBJECT,
@@ -188,6 +193,17 @@ public final class Nftables implements AutoCloseable {
                 return false;
             }
         }
+    }
+
+    /** Adds objects and chains to a table, and replaces the rules of those chains that exist. */
+    void extend(NftTable part) throws IOException {
+        var flushes = new StringBuilder();
+        for (var chain : part.chains().keySet()) {
+            flushes.append(
+                    "add chain %1$s %2$s\nflush chain %1$s %2$s\n"
+                            .formatted(part.name().fullName(), chain));
+        }
+        load(part.name(), flushes + part.script());
     }
 
     /** Deletes a table and creates it again, in one transaction. */

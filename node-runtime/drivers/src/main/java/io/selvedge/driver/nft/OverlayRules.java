@@ -121,6 +121,7 @@ record OverlayRules(FixedRules fixed) {
                             .formatted(notToPods("fib daddr oifname")));
         }
         lines.add("IP saddr . IP daddr @allowed_pairsN accept");
+        lines.add(CommunitySets.JUMP);
         lines.add("goto denied");
         return lines;
     }
@@ -172,6 +173,7 @@ record OverlayRules(FixedRules fixed) {
         var leaving = "oifname \"%s\" ".formatted(OVERLAY_DEVICE);
         return rules(
                 leaving + "IP saddr . IP daddr @allowed_pairsN accept",
+                leaving + CommunitySets.JUMP,
                 leaving + PROBE + " accept",
                 leaving + "goto denied");
     }

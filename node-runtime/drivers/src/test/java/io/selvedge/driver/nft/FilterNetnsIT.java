@@ -11,6 +11,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.FilterResource.CommunityCidr.Side;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.PlanReason;
 import io.selvedge.plan.PlannedResource;
@@ -163,6 +164,45 @@ class FilterNetnsIT {
         assertNoReply(pod, "-e 77 10.244.2.10");
         applyPlan(defaultResources());
         assertThat(pings(pod, "-e 77 10.244.2.10")).isTrue();
+    }
+
+    /** The peer's packets enter through ipsec0, and leave through ipsec1 to a third node. */
+    @Test
+    void relaysOnlyBetweenPartnersInOneCommunity() throws IOException {
+        try (var third = NetworkNamespace.create("machine-f")) {
+            NetworkNamespace.wire(node, "ipsec1", third, "ipsec0");
+            node.ip(
+                    "address add 198.51.100.1/24 dev ipsec1",
+                    "route add 10.244.4.0/24 via 198.51.100.2");
+            third.ip(
+                    "address add 198.51.100.2/24 dev ipsec0",
+                    "address add 10.244.4.10/32 dev lo",
+                    "route add default via 198.51.100.1");
+            peer.ip("route add 10.244.4.0/24 via 100.71.0.11 dev ipsec0 onlink");
+            var plan = defaultResources();
+            plan.replaceAll(each ->
+                    each instanceof FilterResource.FixedRules
+                            ? NftContract.skeleton("ipsec0", "ipsec1")
+                            : each);
+            plan.addAll(
+                    List.of(
+                            NftContract.member("a", Side.EDGES, "10.244.2.0/24"),
+                            NftContract.member("a", Side.EDGES, "10.244.3.0/24"),
+                            NftContract.member("b", Side.EDGES, "10.244.2.0/24"),
+                            NftContract.member("b", Side.EDGES, "10.244.4.0/24"),
+                            NftContract.member("c", Side.LOCAL, "10.244.3.0/24"),
+                            NftContract.member("c", Side.LOCAL, "10.244.4.0/24")));
+            applyPlan(plan);
+            assertThat(pings(peer, "-e 77 -I 10.244.2.10 10.244.4.10")).isTrue();
+            assertNoReply(peer, "-I 10.244.3.10 10.244.4.10");
+
+            plan.removeLast();
+            plan.add(NftContract.member("c", Side.REMOTE, "10.244.4.0/24"));
+            plan.remove(NftContract.member("b", Side.EDGES, "10.244.2.0/24"));
+            applyPlan(plan);
+            assertThat(pings(peer, "-I 10.244.3.10 10.244.4.10")).isTrue();
+            assertNoReply(peer, "-e 77 -I 10.244.2.10 10.244.4.10");
+        }
     }
 
     @Test

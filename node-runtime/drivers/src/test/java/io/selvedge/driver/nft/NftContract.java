@@ -6,6 +6,8 @@ import io.selvedge.driver.DriverContract;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.FilterResource.CommunityCidr;
+import io.selvedge.plan.FilterResource.CommunityCidr.Side;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -18,10 +20,10 @@ import java.util.stream.Stream;
 abstract class NftContract extends DriverContract<FilterResource> {
     static final FilterResource.FixedRules SKELETON = skeleton("ipsec0");
 
-    static FilterResource.FixedRules skeleton(String tunnel) {
+    static FilterResource.FixedRules skeleton(String... tunnels) {
         var local = new TreeSet<>(List.of("cni0", "selvedge0"));
         return new FilterResource.FixedRules(
-                new TreeSet<>(List.of(tunnel)),
+                new TreeSet<>(List.of(tunnels)),
                 local,
                 7946,
                 7948,
@@ -40,10 +42,21 @@ abstract class NftContract extends DriverContract<FilterResource> {
         return new FilterResource.AllowedCidrPair(Cidr.parse(source), Cidr.parse(destination));
     }
 
+    static CommunityCidr member(String community, Side side, String cidr) {
+        return CommunityCidr.of(community, side, Cidr.parse(cidr));
+    }
+
     @Override
     protected List<FilterResource> firstPlan() {
         return List.of(
                 SKELETON,
+                member("line-1", Side.EDGES, "10.244.20.0/24"),
+                member("line-1", Side.EDGES, "10.244.21.0/24"),
+                member("line-1", Side.EDGES, "fd44:0:0:20::/64"),
+                member("line.2", Side.EDGES, "10.244.21.0/24"),
+                member("line.2", Side.LOCAL, "10.244.20.0/23"),
+                member("line.2", Side.REMOTE, "10.250.0.0/16"),
+                member("x".repeat(253), Side.RELAYED, "10.250.0.1/32"),
                 new FilterResource.ClusterCidr(Cidr.parse("10.244.0.0/16")),
                 new FilterResource.ClusterCidr(Cidr.parse("10.244.128.0/17")),
                 new FilterResource.ClusterCidr(Cidr.parse("10.245.0.0/16")),
@@ -69,6 +82,9 @@ abstract class NftContract extends DriverContract<FilterResource> {
     protected List<FilterResource> secondPlan() {
         return List.of(
                 skeleton("tun7"),
+                member("line-1", Side.EDGES, "10.244.21.0/24"),
+                member("line-3", Side.EDGES, "10.244.20.0/24"),
+                member("line.2", Side.LOCAL, "10.244.20.0/24"),
                 new FilterResource.ClusterCidr(Cidr.parse("10.244.128.0/17")),
                 new FilterResource.ClusterCidr(Cidr.parse("10.245.0.0/17")),
                 new FilterResource.ClusterCidr(Cidr.parse("10.245.128.0/17")),

@@ -8,11 +8,17 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.FilterResource.CommunityCidr;
+import io.selvedge.plan.FilterResource.CommunityCidr.Side;
 import io.selvedge.plan.HostResourceDiff;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,6 +43,16 @@ class NftDriverNetnsIT extends NftContract {
     protected void drift(FilterResource resource) throws IOException {
         if (resource instanceof FilterResource.FixedRules) {
             node.exec("nft flush chain inet selvedge authorize");
+            return;
+        }
+        if (resource instanceof CommunityCidr(var community, var side, var cidr)) {
+            nft(
+                    "delete element inet selvedge community_%s%d_%s { %s }"
+                            .formatted(
+                                    side.name().toLowerCase(Locale.ROOT),
+                                    cidr.isV6() ? 6 : 4,
+                                    community,
+                                    cidr));
             return;
         }
         var lost = NftFilterElement.of(resource).findFirst().orElseThrow();
@@ -71,6 +87,13 @@ class NftDriverNetnsIT extends NftContract {
                 "add element inet selvedge allowed_pairs4 { 1.1.1.1 . 2.2.2.2 comment \"x\" }",
                 "add element inet selvedge own_pods4 { 1.1.1.1-1.1.1.9 }",
                 "flush set inet selvedge cluster6",
+                "flush chain inet selvedge communities",
+                "flush map inet selvedge community_sources4_0",
+                "insert rule inet selvedge community_edges4_line-1 accept",
+                "add element inet selvedge community_edges4_line-1 { 1.1.1.0/24 }",
+                "add element inet selvedge community_edges4_line-1 { 1.1.1.1-1.1.1.9 }",
+                "add element inet selvedge community_sources4_0 { 1.1.1.0/24 : accept }",
+                "add element inet selvedge community_sources4_0 { 10.251.0.0/16 : jump community_edges4_line-1 }",
                 "flush set inet selvedge allowed_pairs4"
             })
     void detectsAndRevertsTampering(String command) throws IOException {
@@ -131,6 +154,9 @@ class NftDriverNetnsIT extends NftContract {
         var driver = new NftDriver(new CommandRunner(List.of("false")).inNamespace(node.path()));
         var changed = new ArrayList<>(secondPlan());
         changed.set(0, SKELETON);
+        changed.removeIf(CommunityCidr.class::isInstance);
+        firstPlan().stream().filter(CommunityCidr.class::isInstance).forEach(changed::add);
+        changed.remove(member("line-1", Side.EDGES, "10.244.20.0/24"));
         for (var plan : List.of(changed, firstPlan(), changed)) {
             driver.apply(HostResourceDiff.between(driver.observe(desired(plan)), desired(plan)));
             assertApplied(plan);
@@ -177,6 +203,37 @@ class NftDriverNetnsIT extends NftContract {
         assertApplied(many);
         reconcile(firstPlan());
         assertApplied(firstPlan());
+    }
+
+    @Test
+    void followsRandomChangesOfCommunitiesWithoutRewritingTheTable() throws IOException {
+        reconcile(List.of(SKELETON));
+        var handle = ruleHandles();
+        var driver = openDriver();
+        var random = new Random(1);
+        var plan = new HashSet<FilterResource>(Set.of(SKELETON));
+        for (int round = 0; round < 20; round++) {
+            for (int i = random.nextInt(12); i >= 0; i--) {
+                var cidr =
+                        (random.nextInt(4) == 0 ? "fd44:0:0:%d::/64" : "10.244.%d.0/24")
+                                .formatted(random.nextInt(3));
+                var member =
+                        member("c" + random.nextInt(2), Side.values()[random.nextInt(3)], cidr);
+                if (!plan.remove(member)) {
+                    plan.add(member);
+                }
+            }
+            var desired = desired(List.copyOf(plan));
+            driver.apply(HostResourceDiff.between(driver.observe(desired), desired));
+            assertApplied(List.copyOf(plan));
+        }
+        assertThat(ruleHandles()).isEqualTo(handle);
+        reconcile(List.of(SKELETON));
+        assertThat(node.exec("nft list ruleset")).doesNotContain("set community_");
+    }
+
+    private String ruleHandles() {
+        return node.exec("nft -a list chain inet selvedge authorize");
     }
 
     private String chainHandle() {

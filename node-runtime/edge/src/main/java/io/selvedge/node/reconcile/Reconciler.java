@@ -127,7 +127,7 @@ public final class Reconciler {
             warnOfRepeatedRepairs(stage.name(), null);
             return;
         }
-        var cause = cause(diff, plan);
+        var cause = cause(diff);
         LOG.atInfo()
                 .addKeyValue("driver", driver.name())
                 .addKeyValue("cause", (drift ? DriverOperationCounter.DRIFT_PREFIX : "") + cause)
@@ -171,10 +171,10 @@ public final class Reconciler {
                                 "find that program, and exclude the resource from it"));
     }
 
-    private static <R extends HostResource> String cause(HostResourceDiff<R> diff, Plan plan) {
+    private static <R extends HostResource> String cause(HostResourceDiff<R> diff) {
         return diff.add().isEmpty()
                 ? "no longer in the plan: " + diff.remove().getFirst().key()
-                : plan.reasonFor(diff.add().getFirst()).toString();
+                : diff.add().getFirst().reason().toString();
     }
 
     private static <R extends HostResource> String keys(HostResourceDiff<R> diff) {

@@ -349,7 +349,7 @@ public final class NftPolicyTable implements PolicyTable {
             }
         }
         for (var object : table.objects().entrySet()) {
-            if (object.getValue().equals("set")) {
+            if (List.of("set", "map").contains(object.getValue())) {
                 state.sets().put(object.getKey(), elements(family, object.getKey()));
             }
         }
