@@ -42,6 +42,15 @@ public interface Driver<R extends HostResource> {
     }
 
     /**
+     * Returns the changes that the host needs. A driver may find them without listing all
+     * resources.
+     */
+    default HostResourceDiff<R> diff(SortedMap<String, PlannedResource<R>> desired)
+            throws IOException {
+        return HostResourceDiff.between(observe(desired), desired);
+    }
+
+    /**
      * Describes foreign configuration on the host that prevents this driver's resources from
      * working, and how to fix it. Called only when the host matches the plan.
      *

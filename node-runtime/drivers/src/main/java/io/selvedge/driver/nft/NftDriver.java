@@ -6,6 +6,7 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.Driver;
 import io.selvedge.driver.KernelReadCache;
 import io.selvedge.driver.netlink.Netlink;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.FilterResource.CommunityCidr;
 import io.selvedge.plan.FilterResource.FixedRules;
@@ -41,6 +42,14 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
     private final KernelReadCache<InstalledFilter> cache;
     private @Nullable InstalledFilter known;
 
+    /** The last result of {@link #diff}, and the plan that applying it installs. */
+    private @Nullable PendingDiff pending;
+
+    private record PendingDiff(
+            HostResourceDiff<FilterResource> diff,
+            InstalledFilter from,
+            PersistentSortedMap<String, PlannedResource<FilterResource>> plan) {}
+
     /** The filter in the kernel. */
     private static final class InstalledFilter {
         final NftElementIndex elements = new NftElementIndex();
@@ -49,6 +58,9 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
 
         /** The planned rules that the table was found to have, if any. */
         @Nullable FixedRules rules;
+
+        /** The plan that the filter is known to match, if any. */
+        @Nullable PersistentSortedMap<String, PlannedResource<FilterResource>> plan;
 
         /** Whether another program has added an element that no plan can contain. */
         boolean hasInvalidElements;
@@ -134,6 +146,44 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
         return found;
     }
 
+    /** Compares only the changed entries of the plan, if the kernel has the previous plan. */
+    @Override
+    public HostResourceDiff<FilterResource> diff(
+            SortedMap<String, PlannedResource<FilterResource>> desired) throws IOException {
+        var plan = PersistentSortedMap.copyOf(desired);
+        var before = installed().plan;
+        var diff = before == null || plan.isEmpty() ? null : changes(before, plan);
+        if (diff == null) {
+            diff = Driver.super.diff(plan);
+        }
+        var installed = known;
+        pending = installed == null ? null : new PendingDiff(diff, installed, plan);
+        if (installed != null && diff.isEmpty()) {
+            installed.plan = plan;
+        }
+        return diff;
+    }
+
+    /** Returns null if the rules change, or if an element is removed that may overlap others. */
+    private static @Nullable HostResourceDiff<FilterResource> changes(
+            PersistentSortedMap<String, PlannedResource<FilterResource>> before,
+            PersistentSortedMap<String, PlannedResource<FilterResource>> plan) {
+        var remove = new ArrayList<HostResource>();
+        var add = new ArrayList<PlannedResource<FilterResource>>();
+        for (var key : plan.changedKeys(before)) {
+            var old = before.get(key);
+            var next = plan.get(key);
+            if (old == null && next != null && !(next.resource() instanceof FixedRules)) {
+                add.add(next);
+            } else if (next == null && old != null && old.resource() instanceof CommunityCidr) {
+                remove.add(old.resource());
+            } else if (old == null || next == null) {
+                return null;
+            }
+        }
+        return new HostResourceDiff<>(remove, add);
+    }
+
     @Override
     public void apply(HostResourceDiff<FilterResource> diff) throws IOException {
         if (diff.isEmpty()) {
@@ -142,6 +192,11 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
         var installed = installed();
         known = null;
         cache.clear();
+        installed.plan =
+                pending != null && pending.from().equals(installed) && pending.diff().equals(diff)
+                        ? pending.plan()
+                        : null;
+        pending = null;
         var changes = new HashMap<NftFilterElement, Boolean>();
         diff.removed(FilterResource.class).stream()
                 .flatMap(NftFilterElement::of)
@@ -167,6 +222,10 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
                 nftables.install(
                         FilterTableBuilder.of(rules, installed.elements, installed.communities));
             }
+        }
+        if (known != null) {
+            // From now on, a change to another table does not require a read.
+            var _ = installed();
         }
     }
 

@@ -206,7 +206,7 @@ class NftDriverNetnsIT extends NftContract {
     }
 
     @Test
-    void followsRandomChangesOfCommunitiesWithoutRewritingTheTable() throws IOException {
+    void followsRandomChangesWithoutRewritingTheTable() throws IOException {
         reconcile(List.of(SKELETON));
         var handle = ruleHandles();
         var driver = openDriver();
@@ -218,13 +218,23 @@ class NftDriverNetnsIT extends NftContract {
                         (random.nextInt(4) == 0 ? "fd44:0:0:%d::/64" : "10.244.%d.0/24")
                                 .formatted(random.nextInt(3));
                 var member =
-                        member("c" + random.nextInt(2), Side.values()[random.nextInt(3)], cidr);
+                        member(
+                                "c" + random.nextInt(2),
+                                List.of(Side.values()).get(random.nextInt(3)),
+                                cidr);
                 if (!plan.remove(member)) {
                     plan.add(member);
                 }
             }
+            var pair = pair("10.244.0.0/" + (16 + random.nextInt(3)), "10.245.0.0/24");
+            if (round % 2 == 0 && !plan.remove(pair)) {
+                plan.add(pair);
+            }
+            if (round % 7 == 6) {
+                nft("flush set inet selvedge allowed_pairs4");
+            }
             var desired = desired(List.copyOf(plan));
-            driver.apply(HostResourceDiff.between(driver.observe(desired), desired));
+            driver.apply(driver.diff(desired));
             assertApplied(List.copyOf(plan));
         }
         assertThat(ruleHandles()).isEqualTo(handle);

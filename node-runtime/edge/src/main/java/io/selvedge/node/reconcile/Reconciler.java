@@ -121,8 +121,7 @@ public final class Reconciler {
     private <R extends HostResource> void applyStage(
             ReconcileStage<R> stage, Plan plan, boolean drift) throws IOException {
         var driver = stage.driver();
-        var desired = stage.desired().apply(plan);
-        var diff = HostResourceDiff.between(driver.observe(desired), desired);
+        var diff = driver.diff(stage.desired().apply(plan));
         if (diff.isEmpty()) {
             warnOfRepeatedRepairs(stage.name(), null);
             return;
