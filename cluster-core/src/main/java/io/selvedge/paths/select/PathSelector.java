@@ -477,12 +477,15 @@ public final class PathSelector {
     }
 
     /**
-     * Returns whether a peer may only have paused. Remote edges get no probes through the relay.
+     * Returns whether a peer may only have paused, or lost the few probes that a slow path gets in
+     * that time. Remote edges get no probes through the relay.
      */
     private boolean mayBeStalled(PeerPlan peer, long now) {
         return !peer.isRemoteEdge()
                 && !probes.answersOnlyThroughRelay(peer.address())
-                && now - failingSince.getOrDefault(peer.address(), now) < PathQuality.STALL_MILLIS;
+                && now - failingSince.getOrDefault(peer.address(), now)
+                        < PathQuality.STALL_MILLIS
+                                + 2 * probes.quality(peer.address()).roundTripMillis();
     }
 
     private void updatePaths(

@@ -261,6 +261,23 @@ class PathSelectorTest {
         assertThat(step(direct, routes(), now + 200).abandoned()).containsOnlyKeys("node2");
     }
 
+    /**
+     * The probes of a slow path are far apart, so a sudden loss can explain 5 s without a reply.
+     */
+    @Test
+    void waitsLongerForReplyOnSlowPath() {
+        step(direct, routes(), 0);
+        probes.answered(PEER, 2_800, 0);
+        long now = 0;
+        for (; now < 10_000; now += 400) {
+            probes.answered(RELAY, 0, now);
+            probes.timedOut(PEER);
+            assertThat(step(direct, routes(), now).abandoned()).isEmpty();
+        }
+        probes.answered(RELAY, 0, 12_000);
+        assertThat(step(direct, routes(), 12_000).abandoned()).containsOnlyKeys("node2");
+    }
+
     @Test
     void keepsDirectPathUntilItsProbesTimeOut() {
         step(direct, routes(), 0);
