@@ -27,9 +27,6 @@ cluster:
   # The days for which the audit log retains the reports of nodes and the versions of Services.
   # 0 retains everything. All other events are permanent.
   auditRetentionDays: 400
-  # The maximum Java heap of the pod that runs the authority. Raise it, and connector.resources, for
-  # several thousand nodes or exported Services.
-  authorityHeapMiB: 256
   # The IP addresses or host names at which edges reach the connector, on UDP ports 500 and 4500 and
   # TCP port 7949. Required, except on a member with a single node.
   connectorPublicAddresses: []

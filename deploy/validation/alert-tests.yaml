@@ -88,7 +88,17 @@ tests:
   - { series: 'selvedge_conntrack_entries_limit{instance="edge1"}', values: 1000x40 }
   - { series: 'selvedge_pod_addresses{instance="edge1",state="used"}', values: 100x9 240x30 }
   - { series: 'selvedge_pod_addresses{instance="edge1",state="free"}', values: 152x9 12x30 }
+  - { series: 'selvedge_heap_live_bytes{instance="edge1"}', values: 60x9 75x30 }
+  - { series: 'selvedge_heap_limit_bytes{instance="edge1"}', values: 100x40 }
   alert_rule_test:
+  - { alertname: SelvedgeHeapNearlyFull, eval_time: 20m }
+  - alertname: SelvedgeHeapNearlyFull
+    eval_time: 26m
+    exp_alerts:
+    - exp_labels: { severity: warning, instance: edge1 }
+      exp_annotations:
+        summary: The Java heap of edge1 is nearly full
+        description: The agent restarts when its heap is full. Give its container or host more memory.
   - { alertname: SelvedgeConntrackTableFull, eval_time: 14m }
   - alertname: SelvedgeConntrackTableFull
     eval_time: 16m

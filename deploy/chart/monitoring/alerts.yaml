@@ -48,6 +48,13 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} is running out of pod addresses"
       description: Move pods to other nodes, or give the node a larger pod CIDR.
+  - alert: SelvedgeHeapNearlyFull
+    expr: selvedge_heap_live_bytes / selvedge_heap_limit_bytes >= 0.7
+    for: 15m
+    labels: { severity: warning }
+    annotations:
+      summary: "The Java heap of {{ $labels.instance }} is nearly full"
+      description: The agent restarts when its heap is full. Give its container or host more memory.
   - alert: SelvedgeCloudUnreachable
     expr: selvedge_cloud_reachable == 0
     for: 30m

@@ -59,6 +59,3 @@
 {{- range list "keepalived" "cert" "fabDNS" "serviceHub" }}{{ if get $.Values . }}
   {{ . }}{{ end }}{{ end }}
 {{- end }}
-
-{{- /* The value is missing if it is set to null. */}}
-{{- define "selvedge.authorityHeapMiB" }}{{ int (.Values.cluster.authorityHeapMiB | default 256) }}{{ end }}

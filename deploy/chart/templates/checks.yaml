@@ -77,13 +77,6 @@
 {{- $errors = append $errors (printf "%s.resources.limits.memory is too low for a JVM: set it to twice the memory request, or remove the limit" $part) }}
 {{- end }}
 {{- end }}
-{{- $limit := dig "resources" "limits" "memory" "" .Values.connector | toString }}
-{{- if regexMatch "^[0-9.]+[MG]i?$" $limit }}
-{{- $limitMiB := mulf (regexFind "^[0-9.]+" $limit) (ternary 1024 1 (contains "G" $limit)) }}
-{{- if le $limitMiB (include "selvedge.authorityHeapMiB" . | float64) }}
-{{- $errors = append $errors (printf "connector.resources.limits.memory (%s) must be greater than cluster.authorityHeapMiB (%s): raise or remove the limit" $limit (include "selvedge.authorityHeapMiB" .)) }}
-{{- end }}
-{{- end }}
 {{- range $part := list "agent" "connector" "strongswan" }}{{ with (get $.Values $part).image }}
 {{- if or (regexMatch "(^|/)fabedge/" (.repository | default "")) (has (.tag | default "") (list "5.9.1" "5.9.9" "v1.0.0")) }}
 {{- $errors = append $errors (printf "%s.image refers to a FabEdge image: remove the value and set image.registry" $part) }}

@@ -26,7 +26,6 @@
 {{- $settings = print $settings " selvedge.node.authority.tokens.private-address=$(SELVEDGE_HOST_IP)" }}
 {{- end }}
 {{- $env = append $env (dict "name" "SELVEDGE_SETTINGS" "value" $settings) }}
-{{- $env = append $env (dict "name" "SELVEDGE_HEAP_MIB" "value" (include "selvedge.authorityHeapMiB" .)) }}
 {{- $env = concat $env (include "selvedge.apiServerEnv" . | fromYamlArray) }}
 {{- $_ = set $node "env" $env }}
 

@@ -162,9 +162,7 @@ public final class JdbcAuditStatusReader implements AuditStatusReader {
         if (facts > maxFacts) {
             throw new AuditUnavailableException(
                     ("the fabric's state has more than %d entries, which do not fit into this"
-                                    + " node's heap; raise the Helm value"
-                                    + " cluster.authorityHeapMiB, or -Xmx in cloud.jvmoptions on a"
-                                    + " host without Kubernetes")
+                                    + " node's heap; give its container or host more memory")
                             .formatted(maxFacts));
         }
     }

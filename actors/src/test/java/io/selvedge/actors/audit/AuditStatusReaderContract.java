@@ -138,7 +138,7 @@ abstract class AuditStatusReaderContract {
             assertThatThrownBy(() ->
                             new JdbcAuditStatusReader(journal.reads(), 1, 1).current(minute(1)))
                     .isInstanceOf(AuditUnavailableException.class)
-                    .hasMessageContaining("-Xmx");
+                    .hasMessageContaining("more memory");
         }
     }
 

@@ -20,6 +20,7 @@ class AlertRulesIT {
                     "SelvedgeIntentUnreadable",
                     "SelvedgeConntrackTableFull",
                     "SelvedgePodAddressesLow",
+                    "SelvedgeHeapNearlyFull",
                     "SelvedgeClusterUnreachable",
                     "SelvedgeClusterRelayed",
                     "SelvedgeClusterNotAdmitted",

@@ -96,7 +96,7 @@ class HelmIT {
         var commands = new InstallCommandChecks(session, progress, home);
         commands.createWorkstation();
         checkRollingUpdateLosesNoPackets(commands);
-        checkUpgradeRaisedHeap();
+        checkUpgradeSetValue();
         checkEdgeDoesNotDependOnMetaServer();
         checkServicesAndAgentSurviveKubeEdgeFaults();
         checkRestoreAfterConnectorDiskLoss();
@@ -198,11 +198,9 @@ class HelmIT {
         }
     }
 
-    private void checkUpgradeRaisedHeap() throws IOException {
-        var cmdline = Path.of("/proc/" + lab().process("cloud1").pid().orElseThrow(), "cmdline");
-        assertThat(Files.readString(cmdline).split("\0", -1))
-                .as("the configured heap overrides the default in cloud.jvmoptions")
-                .containsSubsequence("@/usr/lib/selvedge/dist/cloud.jvmoptions", "-Xmx320m");
+    private void checkUpgradeSetValue() {
+        assertThat(sh("kubectl -n selvedge get pods -o jsonpath={..resources.requests.cpu}"))
+                .contains("260m");
     }
 
     private void checkKubectlPlugin() {
@@ -270,7 +268,7 @@ class HelmIT {
 
             var start = Instant.now();
             commands.upgrade(
-                    "--tag next --values kubeedge.yaml --set cluster.authorityHeapMiB=320");
+                    "--tag next --values kubeedge.yaml --set connector.resources.requests.cpu=260m");
             sh("kubectl selvedge rollout");
             assertThat(images().lines())
                     .hasSize(3)

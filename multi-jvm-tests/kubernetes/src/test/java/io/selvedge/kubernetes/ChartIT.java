@@ -162,7 +162,6 @@ class ChartIT {
                     strongswan.image.tag=5.9.9         | refers to a FabEdge image
                     agent.resources.limits.memory=64M  | too low for a JVM
                     cloudAgent.resources.limits.memory=64Mi | too low for a JVM
-                    cluster.authorityHeapMiB=2048,connector.resources.limits.memory=1.5Gi | must be greater than cluster.authorityHeapMiB
                     """)
     void rejectsInvalidValueWithReason(String value, String expectedError) throws Exception {
         var result =

@@ -39,6 +39,7 @@ import io.selvedge.node.reconcile.FileWatch;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.DriverOperationCounter;
+import io.selvedge.node.status.HeapUsage;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.QueueStats;
 import io.selvedge.node.status.StatusRegistry;
@@ -341,6 +342,10 @@ public final class Node implements LivenessCheck, AutoCloseable {
      */
     public void checkFiles() {
         files.check();
+    }
+
+    public void publish(HeapUsage heap) {
+        statusRegistry.publish(heap);
     }
 
     /** Blocks until the node agent's actor system has terminated. */

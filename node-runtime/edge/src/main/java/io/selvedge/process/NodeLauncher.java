@@ -58,7 +58,7 @@ public record NodeLauncher(Path dist) {
         if (cloud) {
             command.add("@" + file("cloud.jvmoptions"));
         } else if (!node.grant().isEdge()) {
-            command.add("-Xmx256m"); // A cloud agent stores the records of all nodes.
+            command.add("-XX:ErgoHeapSizeLimit=8g"); // It stores the records of all nodes.
         }
         var archive = dist.resolve(cloud ? "cloud.jsa" : "node.jsa");
         if (Files.exists(archive)) {

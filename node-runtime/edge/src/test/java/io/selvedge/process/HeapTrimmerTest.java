@@ -5,6 +5,7 @@ package io.selvedge.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -17,7 +18,24 @@ class HeapTrimmerTest {
 
     @Test
     void cloudNodeCollectsOnlyAfterTheHeapHasStoppedGrowingQuickly() {
-        assertThat(collections(256, 40, 90, 150, 200, 205, 45)).containsExactly(205);
+        assertThat(collections(512, 40, 90, 150, 200, 205, 45)).containsExactly(205);
+    }
+
+    @Test
+    void busyCloudNodeDoesNotFillALargeHeap() {
+        assertThat(collections(8192, 40, 100, 200, 300, 100, 250)).containsExactly(300, 250);
+    }
+
+    @Test
+    void measuresAHeapThatMayBeNearlyFull() {
+        assertThat(collections(256, 150, 170, 190)).containsExactly(190);
+    }
+
+    @Test
+    void measuresANearlyFullHeapAgainAlthoughItDoesNotGrow() {
+        var sizes = new int[HeapTrimmer.RECHECK_EVERY / HeapTrimmer.CHECK_EVERY];
+        Arrays.fill(sizes, 240);
+        assertThat(collections(256, 240, sizes)).containsExactly(240);
     }
 
     /** Returns the heap sizes, in MiB, at which collections ran. Each restores the initial size. */

@@ -101,7 +101,7 @@ public final class RunNodeCommand implements Callable<Integer> {
             started.complete(node);
             Watchdog.haltOnUncaughtException();
             var watchdog = new Watchdog(node);
-            var heap = new HeapTrimmer();
+            var heap = new HeapTrimmer(node::publish);
             while (!node.awaitTermination(Watchdog.CHECK_INTERVAL)) {
                 watchdog.check();
                 node.checkFiles();

@@ -59,6 +59,10 @@ enum Metric {
             "to"),
     CONNTRACK_ENTRIES(Type.GAUGE, "Number of entries in the host's connection tracking table"),
     CONNTRACK_ENTRIES_LIMIT(Type.GAUGE, "Size of the host's connection tracking table"),
+    HEAP_LIVE_BYTES(
+            Type.GAUGE,
+            "Size of the Java heap's live objects at the last full collection, in bytes"),
+    HEAP_LIMIT_BYTES(Type.GAUGE, "Maximum size of the Java heap, in bytes"),
     POD_ADDRESSES(
             Type.GAUGE,
             "Number of used and free pod addresses, in the IP family that has the fewest free",

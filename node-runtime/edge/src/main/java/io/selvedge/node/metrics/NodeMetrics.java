@@ -152,6 +152,11 @@ public record NodeMetrics(
         conntrack.ifPresent(table -> text.add(table.entries()));
         text.family(Metric.CONNTRACK_ENTRIES_LIMIT);
         conntrack.ifPresent(table -> text.add(table.limit()));
+        var heap = Optional.ofNullable(statusRegistry.heap());
+        text.family(Metric.HEAP_LIVE_BYTES);
+        heap.ifPresent(usage -> text.add(usage.live()));
+        text.family(Metric.HEAP_LIMIT_BYTES);
+        text.add(Runtime.getRuntime().maxMemory());
         text.family(Metric.POD_ADDRESSES);
         statusRegistry.podAddresses().forEach((state, count) -> text.add(count, state));
         text.family(Metric.OPERATIONS_TOTAL);

@@ -7,6 +7,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Scope;
 import io.selvedge.paths.HealthProbeHistory;
@@ -100,7 +101,7 @@ public final class StatusRegistry {
     /** The health of pod traffic through each tunnel, by peer name. */
     public record TunnelHealthByPeer(SortedMap<String, PeerHealth> health) {
         public TunnelHealthByPeer {
-            health = Collections.unmodifiableSortedMap(new TreeMap<>(health));
+            health = PersistentSortedMap.copyOf(health);
         }
 
         /**
@@ -190,6 +191,7 @@ public final class StatusRegistry {
     private volatile ThrottledPeers throttled = new ThrottledPeers(Set.of());
     private volatile DnsServerState dnsState = new DnsServerState.Off();
     private volatile long dnsGapSeconds;
+    private volatile @Nullable HeapUsage heap;
     private volatile PolicyEnforcementState policyState = PolicyEnforcementState.INITIAL;
     private final PolicyLatencyTracker policyLatencies = new PolicyLatencyTracker();
     private volatile Supplier<Map<String, Long>> policyDrops = Map::of;
@@ -282,6 +284,16 @@ public final class StatusRegistry {
         podAddresses =
                 Collections.unmodifiableSortedMap(
                         new TreeMap<>(Map.of("used", used, "free", free)));
+    }
+
+    /** Returns the use of the heap, or null before the first measurement. */
+    public @Nullable HeapUsage heap() {
+        return heap;
+    }
+
+    public void publish(HeapUsage snapshot) {
+        heap = snapshot;
+        problems.set("memory", snapshot.warning());
     }
 
     public FloodDetector floodDetector() {
