@@ -16,6 +16,7 @@ import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.json.Json;
 import io.selvedge.model.EnumNames;
+import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.NodeCheckResult;
@@ -25,6 +26,7 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -47,7 +49,6 @@ import picocli.CommandLine.Mixin;
             "  selvedge status --at 'yesterday 14:00' -o json"
         })
 final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
-    private static final int MAX_LISTED_SERVICES = 30;
 
     private static final int CHECK_TIMEOUT_SECONDS = 5;
 
@@ -178,8 +179,7 @@ final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
         }
         var services =
                 new TextTable("SERVICE", "ADDRESSES", "PORTS", "PODS", "SINCE").optional("SINCE");
-        var all = status.services();
-        for (var service : all.subList(0, Math.min(all.size(), MAX_LISTED_SERVICES))) {
+        for (var service : status.services()) {
             services.row(
                     service.name(),
                     String.join(",", service.clusterIps()),
@@ -187,33 +187,37 @@ final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
                     Integer.toString(service.pods()),
                     Terminal.time(service.since()));
         }
-        var problems = new StringBuilder(Terminal.problems(status.problems()));
+        var problems = new ArrayList<>(status.problems());
 
         // Format these tables while the health checks are still running.
         var others =
-                Stream.of(
-                                unhealthyNodes(
+                List.of(
+                        unhealthyNodes(
                                         status.nodes().stream()
                                                 .map(each ->
                                                         new FabricTopology.Node(
                                                                 each.name(),
                                                                 each.roles(),
-                                                                each.health()))),
-                                tunnels,
-                                communities,
-                                services)
-                        .map(TextTable::toCompactString)
-                        .toList();
+                                                                each.health())))
+                                .toSummary("unhealthy nodes", "STATE"),
+                        tunnels.toSummary("tunnels", "STATE", "established", "relayed"),
+                        communities.toSummary("Communities", ""),
+                        services.toSummary("services", ""));
         var health = awaitChecks().nodesByName();
         var tables =
-                Stream.concat(Stream.of(nodes(status, health).toCompactString()), others.stream())
+                Stream.concat(
+                                Stream.of(
+                                        nodes(status, health)
+                                                .toSummary("nodes", "HEALTH", "healthy")),
+                                others.stream())
                         .filter(table -> !table.isEmpty())
                         .collect(Collectors.joining("\n"));
         var unlisted = new TreeMap<>(health);
         status.nodes().forEach(node -> unlisted.remove(node.name()));
         unlisted.values().stream()
                 .filter(each -> !each.responded())
-                .forEach(each -> problems.append("! %s\n".formatted(each.queryFailure())));
+                .forEach(each ->
+                        problems.add(Problem.error(each.queryFailure()).withCode("unresponsive")));
         var clusters = new RemoteClusterTable(status.clusters());
         var policies = new LinkedHashMap<String, PolicySummary>();
         for (var node : health.values()) {
@@ -222,12 +226,8 @@ final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
             }
         }
         return heading(status.at())
-                + problems
+                + Terminal.problemSummary(problems)
                 + tables
-                + (all.size() > MAX_LISTED_SERVICES
-                        ? "%d more services are not shown; use -o json to list all\n"
-                                .formatted(all.size() - MAX_LISTED_SERVICES)
-                        : "")
                 + (policies.values().stream().anyMatch(PolicyStatusTable::isRelevant)
                         ? PolicyStatusTable.of(policies)
                         : "")

@@ -78,8 +78,9 @@ public final class DoctorCommand implements Callable<Integer> {
         }
         return "%s%s%d of %d nodes are healthy%s%n"
                 .formatted(
-                        table + new RemoteClusterTable(health.clusters()).table(),
-                        Terminal.problems(health.allProblems()),
+                        table.toSummary("nodes", "HEALTH", "healthy")
+                                + new RemoteClusterTable(health.clusters()).table(),
+                        Terminal.problemSummary(health.allProblems()),
                         health.nodes().stream()
                                 .filter(node ->
                                         node.health() == PathHealth.HEALTHY && node.current())

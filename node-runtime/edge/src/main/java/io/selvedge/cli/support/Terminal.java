@@ -9,6 +9,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TimeZone;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -27,6 +28,8 @@ public final class Terminal {
 
     /** The smallest plausible width. Some pseudo-terminals report a width of zero. */
     private static final int MIN_COLUMNS = 20;
+
+    private static final int MAX_SIMILAR_PROBLEMS = 20;
 
     private static final ScopedValue<Boolean> WIDE = ScopedValue.newInstance();
 
@@ -108,6 +111,25 @@ public final class Terminal {
         // run time.
         int offset = TimeZone.getDefault().getOffset(instant.toEpochMilli()) / 1_000;
         return TIME_FORMAT.format(instant.atOffset(ZoneOffset.ofTotalSeconds(offset)));
+    }
+
+    /**
+     * Like {@link #problems}, but lists only the first problems of each code unless the format is
+     * wide.
+     */
+    public static String problemSummary(List<Problem> problems) {
+        var counts = new TreeMap<String, Integer>();
+        var shown = new ArrayList<Problem>();
+        for (var problem : problems) {
+            if (counts.merge(problem.code(), 1, Integer::sum) <= MAX_SIMILAR_PROBLEMS || isWide()) {
+                shown.add(problem);
+            }
+        }
+        return problems(shown)
+                + (shown.size() == problems.size()
+                        ? ""
+                        : "%d similar problems are not shown; use -o wide to list all\n"
+                                .formatted(problems.size() - shown.size()));
     }
 
     /** Returns a line for each problem. Errors start with '!', and warnings with '-'. */

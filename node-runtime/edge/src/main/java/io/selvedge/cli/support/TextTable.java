@@ -3,9 +3,13 @@
 package io.selvedge.cli.support;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -19,6 +23,9 @@ public final class TextTable {
 
     /** The width below which wrapping a column is worse than omitting an optional column. */
     private static final int READABLE_WIDTH = 28;
+
+    /** The number of rows above which a summary omits rows. */
+    private static final int SUMMARY_ROWS = 50;
 
     private final List<List<String>> rows = new ArrayList<>();
     private List<String> optional = List.of();
@@ -60,6 +67,49 @@ public final class TextTable {
                 ? ""
                 : select(column -> body.stream().anyMatch(row -> !row.get(column).isEmpty()))
                         .toString();
+    }
+
+    /**
+     * Like {@link #toCompactString}, but a long table lists only some rows unless the format is
+     * wide. It then ends with the number of all rows for each state, and lists the rows of the
+     * rarest states, with the normal ones last.
+     *
+     * @param noun the plural name of the rows
+     * @param stateHeader the column to count by; a header that the table lacks counts only the rows
+     */
+    public String toSummary(String noun, String stateHeader, String... normalStates) {
+        var body = rows.subList(1, rows.size());
+        if (body.size() <= SUMMARY_ROWS || Terminal.isWide()) {
+            return toCompactString();
+        }
+        int column = rows.getFirst().indexOf(stateHeader);
+        Function<List<String>, String> state = row -> column < 0 ? "" : row.get(column);
+        var counts =
+                body.stream()
+                        .collect(Collectors.groupingBy(state, TreeMap::new, Collectors.counting()));
+        var shown = new TextTable(rows.getFirst().toArray(String[]::new));
+        shown.optional = optional;
+        body.stream()
+                .sorted(
+                        Comparator.comparing(
+                                state,
+                                Comparator.<String, Boolean>comparing(
+                                                List.of(normalStates)::contains)
+                                        .thenComparing(each -> counts.getOrDefault(each, 0L))))
+                .limit(SUMMARY_ROWS / 2)
+                .forEach(shown::row);
+        counts.remove("");
+        var states =
+                counts.entrySet().stream()
+                        .map(each -> each.getValue() + " " + each.getKey())
+                        .collect(Collectors.joining(", "));
+        return "%s%d of %d %s are shown%s; use -o wide to list all\n"
+                .formatted(
+                        shown.toCompactString(),
+                        SUMMARY_ROWS / 2,
+                        body.size(),
+                        noun,
+                        states.isEmpty() ? "" : " (in total: " + states + ")");
     }
 
     @Override

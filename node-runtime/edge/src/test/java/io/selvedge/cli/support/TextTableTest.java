@@ -4,6 +4,9 @@ package io.selvedge.cli.support;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.Problem;
+import java.util.ArrayList;
+import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
 class TextTableTest {
@@ -64,5 +67,35 @@ class TextTableTest {
                 .isEqualTo("to see it, run\n  'selvedge get nodes -o wide',\n  or ask");
         assertThat(Terminal.wrap("to see all of it, run: selvedge get nodes -o wide", 20))
                 .isEqualTo("to see all of it,\n  run: selvedge get nodes -o wide");
+    }
+
+    @Test
+    void summaryOfALongTableListsTheRareStatesAndCountsAll() {
+        var table = new TextTable("NODE", "HEALTH");
+        for (int i = 0; i < 1_000; i++) {
+            table.row("edge" + i, i == 900 ? "down" : i < 100 ? "healthy" : "unknown");
+        }
+        assertThat(table.toSummary("nodes", "HEALTH", "healthy").lines())
+                .hasSize(27)
+                .noneMatch(line -> line.endsWith("healthy"))
+                .contains(
+                        "edge900  down",
+                        "25 of 1000 nodes are shown (in total: 1 down, 100 healthy, 899 unknown); use -o wide to list all");
+        assertThat(Terminal.formatWide(() -> table.toSummary("nodes", "HEALTH")).lines())
+                .hasSize(1_001);
+    }
+
+    @Test
+    void summaryOfProblemsKeepsARareProblemAmongManySimilarOnes() {
+        var problems =
+                new ArrayList<>(
+                        Collections.nCopies(
+                                100, Problem.error("offline").withCode("unresponsive")));
+        problems.add(Problem.error("disk full").withCode("records"));
+        assertThat(Terminal.problemSummary(problems).lines())
+                .hasSize(22)
+                .endsWith(
+                        "! disk full",
+                        "80 similar problems are not shown; use -o wide to list all");
     }
 }
