@@ -283,9 +283,10 @@ public final class FloodLimits {
 
     /**
      * The maximum number of report messages that are queued for processing. The same limit applies
-     * separately to acknowledgements.
+     * separately to acknowledgements. A message can cause dozens of journal writes, behind which a
+     * revocation has to wait.
      */
-    public static final int MAX_QUEUED_REPORTS = 256;
+    public static final int MAX_QUEUED_REPORTS = 32;
 
     /**
      * The maximum number of DNS TCP connections from the node's pods. The same limit applies

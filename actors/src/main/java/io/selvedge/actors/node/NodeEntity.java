@@ -22,6 +22,7 @@ import io.selvedge.report.ReportAck;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -97,7 +98,7 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
             }
         }
         new GrantPublisher(node, signer).publish(builder);
-        var before = outstanding(state);
+        var before = Set.copyOf(outstanding(state));
         outstanding(builder.state()).stream()
                 .filter(envelope -> !before.contains(envelope))
                 .forEach(builder::send);

@@ -54,6 +54,7 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -300,12 +301,13 @@ public final class CloudAuthority implements NodeAuthority {
     @Override
     public ReportSink reports() {
         var sink = new EntityReportSink(entities, InstantSource.system());
-        // Reject node reports during startup, so that the entities can first publish the records
-        // that tunnels need. No report is lost, because nodes resend rejected reports.
+        // Reject node reports while the entities publish the records that tunnels need. No report
+        // is lost, because nodes resend rejected reports.
         return (node, message) ->
-                controller != null && controller.isStarting()
+                controller != null && controller.defersReports()
                         ? CompletableFuture.failedFuture(
-                                new IllegalStateException("the authority is starting"))
+                                new RejectedExecutionException(
+                                        "the authority is applying the desired state"))
                         : sink.submit(node, message);
     }
 

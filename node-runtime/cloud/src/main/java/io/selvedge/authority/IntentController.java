@@ -64,6 +64,11 @@ final class IntentController implements AutoCloseable {
      */
     private static final Duration STARTUP_GRACE_PERIOD = Duration.ofMinutes(3);
 
+    /** The durations of a reconciliation between which it defers node reports. */
+    private static final Duration SLOW_RUN = Duration.ofSeconds(2);
+
+    private static final Duration STUCK_RUN = Duration.ofMinutes(10);
+
     /**
      * The delay before a failed reconciliation is retried. It is short, because the failed attempt
      * has already waited for a timeout, and other work is waiting for the reconciliation.
@@ -94,6 +99,10 @@ final class IntentController implements AutoCloseable {
 
     private volatile Progress lastProgress = Progress.NONE;
     private volatile boolean initialized;
+
+    /** The uptime at which the running reconciliation started, or null while none runs. */
+    private volatile @Nullable Duration runningSince;
+
     private volatile Map<String, NodeKeys> deliveredKeys = Map.of();
     private volatile @Nullable String deliveredHash;
 
@@ -199,6 +208,14 @@ final class IntentController implements AutoCloseable {
         return !initialized && uptimeNanos() < STARTUP_GRACE_PERIOD.toNanos();
     }
 
+    /** Returns whether the journal should be left to the desired state, for which users wait. */
+    boolean defersReports() {
+        var since = runningSince;
+        var running = since == null ? Duration.ZERO : Duration.ofNanos(uptimeNanos()).minus(since);
+        return isStarting()
+                || (running.compareTo(SLOW_RUN) > 0 && running.compareTo(STUCK_RUN) < 0);
+    }
+
     void updateClusterSet(MemberClusterConditions now) {
         if (status != null) {
             status.updateClusterSet(now);
@@ -282,6 +299,7 @@ final class IntentController implements AutoCloseable {
                 }
                 try {
                     boolean read = loader.hasReadSource() && keys != null;
+                    runningSince = Duration.ofNanos(uptimeNanos());
                     reconcile();
                     if (read) {
                         initialized = true;
@@ -304,6 +322,7 @@ final class IntentController implements AutoCloseable {
                     wait = RETRY_DELAY;
                     resendAt = uptimeNanos() + RESYNC_INTERVAL.toNanos();
                 }
+                runningSince = null;
             }
         } catch (InterruptedException closed) {
             LOG.debug("closed");

@@ -21,6 +21,7 @@ import io.selvedge.wire.ReportMessageCodec;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -167,6 +168,9 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
             completed.quota().answered(received.message(), receipt);
         } else if (receipt != null) {
             quotas.journaled(received.message());
+        }
+        if (completed.failure() instanceof RejectedExecutionException) {
+            return this;
         }
         if (receipt == null) {
             if (lastFailure == null) {
