@@ -14,6 +14,7 @@ import picocli.CommandLine.Command;
             FailoverBenchCommand.class,
             WeakLinksBenchCommand.class,
             TunnelBenchCommand.class,
+            FleetBenchCommand.class,
             ThroughputBenchCommand.class,
             LargeClusterBenchCommand.class,
             ServiceBenchCommand.class,

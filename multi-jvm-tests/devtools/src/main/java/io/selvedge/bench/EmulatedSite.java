@@ -26,9 +26,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Emulates a group of edge nodes for the tunnel benchmark. The edges share one IP address and one
- * IKE daemon, but each has its own key. The kernel answers health probes to their addresses. A
- * group is small because the daemon's CPU cost per tunnel grows with its number of tunnels.
+ * Emulates a group of edge nodes . The edges share one IP address and one IKE daemon, but each has
+ * its own key. The kernel answers health probes to their addresses. A group is small because the
+ * daemon's CPU cost per tunnel grows with its number of tunnels.
  */
 final class EmulatedSite implements AutoCloseable {
     static final int EDGES = 50;
@@ -40,6 +40,7 @@ final class EmulatedSite implements AutoCloseable {
 
     private final List<LocalIkeKeyPair> keys;
     private final List<Connection> connections;
+    private final Netns host;
     private final CharonSupervisor charon;
     private final CharonIpsec daemon;
 
@@ -64,7 +65,7 @@ final class EmulatedSite implements AutoCloseable {
                 connections.stream()
                         .map(each -> each.withAddresses(lanAddress, each.remoteAddresses()))
                         .toList();
-        var host = new Netns(lanNetns.name() + "-" + name);
+        host = new Netns(lanNetns.name() + "-" + name);
         ProcessRunner.runOrThrow(List.of("ip", "netns", "add", host.name()), "");
         ProcessRunner.runOrThrow(
                 List.of("ip", "-n", lanNetns.name(), "-batch", "-"),
@@ -86,6 +87,10 @@ final class EmulatedSite implements AutoCloseable {
                                 lab.files().resolve(name), CHARON, host.command(List.of())),
                         EspBackend.AUTO);
         daemon = new CharonIpsec(charon, keys);
+    }
+
+    Netns host() {
+        return host;
     }
 
     /** Starts a new IKE daemon without any tunnels, and loads the keys and connections into it. */

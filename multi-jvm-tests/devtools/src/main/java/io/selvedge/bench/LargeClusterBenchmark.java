@@ -108,7 +108,7 @@ record LargeClusterBenchmark(
         var stopped = withEdges ? List.<String>of() : EDGES;
         build.lab("kill", CLOUD);
         stopped.forEach(edge -> build.lab("kill", edge));
-        synthetic.register();
+        SyntheticNodes.register(synthetic.size());
         if (lab.hasKubernetes()) {
             var directory = Files.createDirectory(lab.files().resolve("crowd"));
             synthetic.write(directory);

@@ -13,11 +13,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * Generates manifests and keys for additional edges in the demo fabric, ten per site and without
@@ -25,8 +25,8 @@ import java.util.stream.Stream;
  */
 record SyntheticNodes(int size) {
     /**
-     * The maximum number of synthetic nodes, limited by the pod CIDRs that fit into half of the
-     * demo's cluster CIDR.
+     * The maximum number of nodes with manifests, limited by the pod CIDRs that fit into half of
+     * the demo's cluster CIDR.
      */
     private static final int MAX_SIZE = 2_048;
 
@@ -113,17 +113,26 @@ record SyntheticNodes(int size) {
         return "10.244.%d.%d".formatted(128 + node / 16, node % 16 * 16 + host);
     }
 
-    /** Generates and registers keys for all synthetic nodes, and returns their IKE key pairs. */
-    List<IkeKeys> register() throws IOException {
+    /** The private keys of a synthetic node. */
+    record PrivateKeys(RecordKeyPair record, IkeKeys ike) {}
+
+    /**
+     * Generates and registers the keys of the nodes {@code off0} and up, and returns them in that
+     * order.
+     */
+    static List<PrivateKeys> register(int size) throws IOException {
         var config = LabSession.authorityConfig(GitCheckout.LAB);
         var registrations = new RegistrationStore(config.resolveSibling("authority/registrations"));
         var random = new SecureRandom();
-        var all = Stream.generate(() -> IkeKeys.generate(random)).limit(size).toList();
+        var all = new ArrayList<PrivateKeys>();
         for (int i = 0; i < size; i++) {
-            var keys =
-                    new NodeKeys(RecordKeyPair.generate(random).recordKey(), all.get(i).ikeKey());
-
-            registrations.put("off" + i, new RegisteredNode(keys, new TreeSet<>()));
+            var keys = new PrivateKeys(RecordKeyPair.generate(random), IkeKeys.generate(random));
+            registrations.put(
+                    "off" + i,
+                    new RegisteredNode(
+                            new NodeKeys(keys.record().recordKey(), keys.ike().ikeKey()),
+                            new TreeSet<>()));
+            all.add(keys);
         }
         return all;
     }

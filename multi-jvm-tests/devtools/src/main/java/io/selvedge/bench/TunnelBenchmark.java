@@ -7,28 +7,12 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.ipsec.CharonSupervisor;
 import io.selvedge.driver.ipsec.EspBackend;
-import io.selvedge.driver.ipsec.LocalIkeKeyPair;
-import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
-import io.selvedge.lab.LabException;
 import io.selvedge.lab.ProgressPrinter;
-import io.selvedge.model.Bytes;
-import io.selvedge.model.IpAddress;
-import io.selvedge.model.Payload;
-import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.node.store.FileRecordStore;
-import io.selvedge.plan.IkeWorkerDaemon;
-import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.replication.record.DecodedRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
-import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
@@ -40,11 +24,6 @@ record TunnelBenchmark(
         Path manifests, SyntheticNodes synthetic, boolean workers, ProgressPrinter progress)
         implements Benchmark {
     private static final String CONNECTOR = "cloud2";
-    private static final IpAddress CONNECTOR_ADDRESS = IpAddress.parse("10.99.2.2");
-
-    private static final Duration TIMEOUT = Duration.ofMinutes(8);
-
-    private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
     @Override
     public List<Measurement> measure(GitCheckout build) {
@@ -57,27 +36,16 @@ record TunnelBenchmark(
             AtomicFile.write(fabric, Files.readString(fabric) + "  connectorWorkers: true\n");
         }
         long baseMiB = lab.process(CONNECTOR).residentMiB();
-        var keys =
-                synthetic.register().stream()
-                        .map(each ->
-                                new LocalIkeKeyPair(
-                                        each.ikeKey(), Bytes.of(each.privateKey().getEncoded())))
-                        .toList();
+        var keys = SyntheticNodes.register(synthetic.size());
         synthetic.writeNodes(lab.intentDirectory());
         var data = lab.files().resolve("nodes").resolve(CONNECTOR).resolve("data");
-        var payloads = awaitGrants(data);
+        var view = EmulatedTunnels.awaitGrants(lab, CONNECTOR, synthetic.size(), progress).view();
         lab.process("cloud1").kill();
-        var sites = sites(lab, connections(payloads), keys);
-        try {
-            for (var site : sites) {
-                site.restartDaemon();
-            }
+        try (var sites = new EmulatedTunnels(lab, CONNECTOR, CONNECTOR, view, keys, progress)) {
+            sites.restartDaemons();
             progress.print(
-                    "all tunnels initially established after %.0f s".formatted(connect(sites)));
-
-            for (var site : sites) {
-                site.restartDaemon();
-            }
+                    "all tunnels initially established after %.0f s".formatted(sites.connect()));
+            sites.restartDaemons();
             var jvm = ProcessStats.of(lab.process(CONNECTOR).pid().orElseThrow());
             var oldDaemons = daemons(data);
             oldDaemons.forEach(ProcessHandle::destroyForcibly);
@@ -86,7 +54,7 @@ record TunnelBenchmark(
             // adds their CPU time to the parent JVM, which must
             // happen before the measurement starts.
             var before = jvm.cpuTime();
-            double seconds = connect(sites);
+            double seconds = sites.connect();
             return List.of(
                     new Measurement(
                             "again",
@@ -114,106 +82,10 @@ record TunnelBenchmark(
                             "peak JVM memory per tunnel, in kB",
                             Unit.COUNT,
                             (jvm.number("VmHWM") - 1_024.0 * baseMiB) / synthetic.size()));
-        } finally {
-            sites.forEach(EmulatedSite::close);
         }
     }
 
-    /**
-     * Waits until the connector has received the grant (the authority's signed identity record) of
-     * every synthetic node. Returns the payloads of all records that the connector stores.
-     */
-    private List<Payload> awaitGrants(Path data) throws IOException {
-        progress.print("waiting for the grants of " + synthetic.size() + " nodes");
-        for (long start = System.nanoTime();
-                System.nanoTime() - start < TIMEOUT.toNanos();
-                Await.sleep(POLL_INTERVAL.multipliedBy(5))) {
-            var payloads =
-                    FileRecordStore.peek(data.resolve("records"), _ -> true).stream()
-                            .flatMap(record -> record.decode().stream())
-                            .map(DecodedRecord::payload)
-                            .toList();
-            if (syntheticGrants(payloads).size() == synthetic.size()) {
-                return payloads;
-            }
-        }
-        throw new LabException("the connector did not receive all grants within " + TIMEOUT);
-    }
-
-    private static List<NodeGrant> syntheticGrants(List<Payload> payloads) {
-        return all(NodeGrant.class, payloads)
-                .filter(grant -> grant.name().startsWith("off"))
-                .toList();
-    }
-
-    private static <P> Stream<P> all(Class<P> kind, List<Payload> payloads) {
-        return payloads.stream().filter(kind::isInstance).map(kind::cast);
-    }
-
-    private static List<Connection> connections(List<Payload> payloads) {
-        var settings = all(Payload.FabricSettings.class, payloads).findFirst().orElseThrow();
-        var connector =
-                all(NodeGrant.class, payloads)
-                        .filter(grant -> grant.name().equals(CONNECTOR))
-                        .findFirst()
-                        .orElseThrow();
-        var remoteSelectors = new TreeSet<>(settings.clusterCidrs());
-        remoteSelectors.add(settings.fabricCidr());
-        return syntheticGrants(payloads).stream()
-                .map(edge -> {
-                    var own = new TreeSet<>(edge.podCidrs());
-                    own.add(edge.fabricAddress().asCidr());
-                    return new Connection(
-                            edge.name(),
-                            edge.ikeKey(),
-                            CONNECTOR,
-                            connector.ikeKey(),
-                            List.of(CONNECTOR_ADDRESS),
-                            settings.ports().workers()
-                                    ? IkeWorkerDaemon.of(edge.fabricAddress()).port()
-                                    : Connection.IKE_PORT,
-                            true,
-                            own,
-                            remoteSelectors);
-                })
-                .toList();
-    }
-
-    private static List<EmulatedSite> sites(
-            Lab lab, List<Connection> connections, List<LocalIkeKeyPair> keys) {
-        var sites = new ArrayList<EmulatedSite>();
-        for (var group :
-                connections.stream().gather(Gatherers.windowFixed(EmulatedSite.EDGES)).toList()) {
-            var own = group.stream().map(Connection::localKey).collect(Collectors.toSet());
-            sites.add(
-                    new EmulatedSite(
-                            lab,
-                            "crowd" + sites.size(),
-                            lab.netns("box-" + CONNECTOR),
-                            IpAddress.parse("10.99.2." + (100 + sites.size())),
-                            group,
-                            keys.stream().filter(key -> own.contains(key.publicKey())).toList()));
-        }
-        return sites;
-    }
-
-    /** Initiates missing tunnels until all are established, and returns the elapsed seconds. */
-    private double connect(List<EmulatedSite> sites) throws IOException {
-        long start = System.nanoTime();
-        for (; System.nanoTime() - start < TIMEOUT.toNanos(); Await.sleep(POLL_INTERVAL)) {
-            long established = 0;
-            for (var site : sites) {
-                established += site.connect();
-            }
-            progress.print("%d tunnels established".formatted(established));
-            if (established >= synthetic.size()) {
-                return (System.nanoTime() - start) / 1e9;
-            }
-        }
-        throw new LabException("not all tunnels were established within " + TIMEOUT);
-    }
-
-    private static List<ProcessHandle> daemons(Path data) {
+    static List<ProcessHandle> daemons(Path data) {
         return CharonSettings.all(data, EmulatedSite.CHARON).stream()
                 .flatMap(each ->
                         Stream.ofNullable(new CharonSupervisor(each, EspBackend.AUTO).process()))

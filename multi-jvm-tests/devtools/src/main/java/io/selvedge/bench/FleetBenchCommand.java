@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.lab.ProgressPrinter;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Implements {@code selvedge bench fleet}, which runs {@link FleetBenchmark}. Requires root. */
+@Command(
+        name = "fleet",
+        description =
+                "Measure a real connector with thousands of emulated edges: the time of a change, idle CPU time, memory and recovery.",
+        footer = "  selvedge bench fleet --edges 3000 --connected 500")
+final class FleetBenchCommand extends AbstractBenchCommand {
+    /** The number of pod CIDRs in the cluster CIDR of the lab. */
+    private static final int MAX_EDGES = 16_000;
+
+    @Option(
+            names = "--edges",
+            paramLabel = "N",
+            description = "Number of enrolled edges (default: ${DEFAULT-VALUE}).")
+    private int edges = 10_000;
+
+    @Option(
+            names = "--connected",
+            paramLabel = "N",
+            description = "Number of those edges that are online (default: ${DEFAULT-VALUE}).")
+    private int connected = 2_500;
+
+    @Option(
+            names = "--community",
+            paramLabel = "N",
+            description = "Number of edges in each Community (default: ${DEFAULT-VALUE}).")
+    private int community = 100;
+
+    FleetBenchCommand() {
+        super(1);
+    }
+
+    @Override
+    Benchmark benchmark(GitCheckout current, ProgressPrinter progress) {
+        int maxConnected = Math.min(edges, EmulatedTunnels.MAX_SIZE);
+        if (edges < 1
+                || edges > MAX_EDGES
+                || connected < 1
+                || connected > maxConnected
+                || community < 1) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "--edges must be from 1 to %d, --connected from 1 to %d, and --community at least 1"
+                            .formatted(MAX_EDGES, maxConnected));
+        }
+        return new FleetBenchmark(
+                current.file("multi-jvm-tests/devtools/src/main/fleet"),
+                edges,
+                connected,
+                community,
+                progress);
+    }
+}

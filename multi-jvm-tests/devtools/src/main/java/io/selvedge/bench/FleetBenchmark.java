@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.bench;
+
+import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.lab.Await;
+import io.selvedge.lab.Lab;
+import io.selvedge.lab.LabException;
+import io.selvedge.lab.ProgressPrinter;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Measures a real connector and authority in a large fabric. Two complete edges, which have no
+ * direct path, measure the time from a manifest to the first packet. Of the other edges, some are
+ * connected through {@link EmulatedTunnels} and run {@link EmulatedAgents}, and the rest are
+ * offline.
+ */
+record FleetBenchmark(
+        Path manifests, int edges, int connected, int communitySize, ProgressPrinter progress)
+        implements Benchmark {
+    private static final String CONNECTOR = "hub";
+    private static final int EDGES_PER_FILE = 1_000;
+    private static final int CHANGES = 5;
+    private static final Duration TIMEOUT = Duration.ofMinutes(15);
+    private static final Duration IDLE_TIME = Duration.ofSeconds(35);
+
+    /**
+     * The share of one core, in percent, below which the connector has finished a burst of work.
+     */
+    private static final int SETTLED_PERCENT = 25;
+
+    /** The number of tunnels above which a Fabric should have IKE workers. */
+    private static final int MAX_WITHOUT_WORKERS = 256;
+
+    @Override
+    public List<Measurement> measure(GitCheckout build) {
+        return build.measureLab(manifests, progress, this::measure);
+    }
+
+    private List<Measurement> measure(Lab lab) throws IOException {
+        if (connected > MAX_WITHOUT_WORKERS) {
+            var fabric = lab.intentDirectory().resolve("fabric.yaml");
+            AtomicFile.write(fabric, Files.readString(fabric) + "  connectorWorkers: true\n");
+        }
+        var connector = NetnsProcesses.of(lab.netns(CONNECTOR));
+        settle(connector);
+        double small = changeSeconds(lab, () -> null);
+        var keys = SyntheticNodes.register(edges).subList(0, connected);
+        long start = System.nanoTime();
+        for (int first = 0; first < edges; first += EDGES_PER_FILE) {
+            AtomicFile.write(
+                    lab.intentDirectory().resolve("fleet" + first + ".yaml"), manifests(first));
+        }
+        var stored = EmulatedTunnels.awaitGrants(lab, CONNECTOR, edges, progress);
+        double admission = secondsSince(start);
+        try (var tunnels =
+                new EmulatedTunnels(lab, CONNECTOR, "cloud", stored.view(), keys, progress)) {
+            tunnels.restartDaemons();
+            tunnels.connect();
+            try (var agents =
+                    new EmulatedAgents(
+                            lab.files().resolve("nodes", CONNECTOR), tunnels, keys, stored)) {
+                agents.reportOutage();
+                awaitServed(agents);
+                settle(connector);
+                double idle = cpuPercent(connector, IDLE_TIME);
+                long resident = connector.residentBytes();
+                var site = tunnels.sites().getLast();
+                double large =
+                        changeSeconds(
+                                lab,
+                                () -> {
+                                    site.restartDaemon();
+                                    return site.connect();
+                                });
+                tunnels.restartDaemons();
+                lab.process(CONNECTOR).kill();
+                TunnelBenchmark.daemons(lab.files().resolve("nodes", CONNECTOR, "data"))
+                        .forEach(ProcessHandle::destroyForcibly);
+                agents.reportOutage();
+                start = System.nanoTime();
+                lab.process(CONNECTOR).start();
+                tunnels.connect();
+                double recovery = secondsSince(start);
+                awaitServed(agents);
+                return List.of(
+                        new Measurement("completeEdges", "complete edges", Unit.COUNT, 2),
+                        new Measurement(
+                                "emulatedEdges",
+                                "emulated edges with real IKE SAs, gossip and reports, without Akka",
+                                Unit.COUNT,
+                                connected),
+                        new Measurement(
+                                "offlineEdges", "offline edges", Unit.COUNT, edges - connected),
+                        new Measurement(
+                                "admissionSeconds",
+                                "time to admit all edges",
+                                Unit.SECONDS,
+                                admission),
+                        new Measurement(
+                                "changeSeconds",
+                                "time until a new Community works, while a site reconnects",
+                                Unit.SECONDS,
+                                large),
+                        new Measurement(
+                                "changeRatio",
+                                "  relative to a fabric of two edges",
+                                Unit.RATIO,
+                                large / small),
+                        new Measurement(
+                                "idleCpuPercent",
+                                "idle CPU time of the connector, in % of a core",
+                                Unit.RATIO,
+                                idle),
+                        new Measurement(
+                                "rssMiB",
+                                "memory of the connector's processes",
+                                Unit.MEBIBYTES,
+                                resident / (double) (1 << 20)),
+                        new Measurement(
+                                "recoverySeconds",
+                                "time from a restart of the connector until all tunnels are up",
+                                Unit.SECONDS,
+                                recovery),
+                        new Measurement(
+                                "reportsSeconds",
+                                "  and until all reports are acknowledged",
+                                Unit.SECONDS,
+                                secondsSince(start)));
+            }
+        }
+    }
+
+    /** Returns the Nodes of one file, and the Communities that start with one of them. */
+    private String manifests(int first) {
+        var text = new StringBuilder();
+        for (int i = first; i < Math.min(edges, first + EDGES_PER_FILE); i++) {
+            text.append(
+                    """
+                    ---
+                    apiVersion: v1
+                    kind: Node
+                    metadata: { name: off%d, labels: { node-role.kubernetes.io/edge: "", selvedge.io/site: site%d } }
+                    spec: { podCIDRs: [10.%d.%d.0/24] }
+                    """
+                            .formatted(i, i / 10, 129 + i / 256, i % 256));
+            if (i % communitySize == 0) {
+                text.append(
+                        community(
+                                "group" + i,
+                                IntStream.range(i, Math.min(edges, i + communitySize))
+                                        .mapToObj(each -> "off" + each)));
+            }
+        }
+        return text.toString();
+    }
+
+    private static String community(String name, Stream<String> members) {
+        return """
+        ---
+        apiVersion: fabedge.io/v1alpha1
+        kind: Community
+        metadata: { name: %s }
+        spec: { members: [%s] }
+        """
+                .formatted(
+                        name,
+                        members.map(node -> "shops." + node).collect(Collectors.joining(", ")));
+    }
+
+    /** Something that happens in the fabric at the time of each change. */
+    private interface Churn {
+        @Nullable Object run() throws IOException;
+    }
+
+    /**
+     * Returns the median time from the manifest of a Community to the first reply between its pods.
+     */
+    private double changeSeconds(Lab lab, Churn churn) throws IOException {
+        var file = lab.intentDirectory().resolve("pair.yaml");
+        var samples = new ArrayList<Double>();
+        for (int i = 0; i < CHANGES; i++) {
+            churn.run();
+            long start = System.nanoTime();
+            AtomicFile.write(file, community("pair", Stream.of("a", "b")));
+            awaitReplies(lab, true);
+            samples.add(secondsSince(start));
+            progress.print("a new Community worked after %.2f s".formatted(samples.getLast()));
+            AtomicFile.write(file, community("pair", Stream.of("a")));
+            awaitReplies(lab, false);
+            Await.sleep(Duration.ofSeconds(3));
+        }
+        return Measurement.percentile(samples, 50);
+    }
+
+    private static void awaitReplies(Lab lab, boolean expected) {
+        var target = lab.podAddress("b-p");
+        long start = System.nanoTime();
+        while ((lab.netns("a-p").run("ping", "-qc1", "-W", expected ? "0.1" : "1", target).code()
+                        == 0)
+                != expected) {
+            if (System.nanoTime() - start > TIMEOUT.toNanos()) {
+                throw new LabException("a change of a Community had no effect within " + TIMEOUT);
+            }
+            Await.sleep(Duration.ofMillis(20));
+        }
+    }
+
+    private void awaitServed(EmulatedAgents agents) {
+        for (long start = System.nanoTime();
+                agents.served() < connected;
+                Await.sleep(Duration.ofSeconds(3))) {
+            progress.print("%d edges have synchronized and reported".formatted(agents.served()));
+            if (System.nanoTime() - start > TIMEOUT.toNanos()) {
+                throw new LabException("the connector did not serve all edges within " + TIMEOUT);
+            }
+        }
+    }
+
+    /** Waits for at most two minutes until the connector is no longer busy. */
+    private void settle(NetnsProcesses connector) {
+        for (int i = 0;
+                i < 24 && cpuPercent(connector, Duration.ofSeconds(5)) >= SETTLED_PERCENT;
+                i++) {
+            progress.print("waiting for the connector to become idle");
+        }
+    }
+
+    private static double cpuPercent(NetnsProcesses processes, Duration period) {
+        var before = processes.cpuTime();
+        long start = System.nanoTime();
+        Await.sleep(period);
+        return processes.cpuTime().minus(before).toMillis() / secondsSince(start) / 10;
+    }
+
+    private static double secondsSince(long nanos) {
+        return (System.nanoTime() - nanos) / 1e9;
+    }
+}
