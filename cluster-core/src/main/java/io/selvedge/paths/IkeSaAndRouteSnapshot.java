@@ -18,6 +18,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** An immutable snapshot of a node's IKE SAs and installed path routes. */
 public final class IkeSaAndRouteSnapshot {
@@ -99,6 +100,11 @@ public final class IkeSaAndRouteSnapshot {
                             : sa;
                 })
                 .toList();
+    }
+
+    /** Returns the names of the peers that have an IKE SA in the relay daemon. */
+    public Stream<String> relayPeers() {
+        return relayByPeer.keySet().stream();
     }
 
     /** Returns the IKE SAs of one daemon. */

@@ -95,7 +95,12 @@ public record Plan(
         if (clusterPaths.edges().isEmpty()) {
             return this;
         }
-        return withTunnels(ip, relay, direct, peers.withAll(clusterPaths.edges()), clusterPaths);
+        return withPeers(peers.withAll(clusterPaths.edges()));
+    }
+
+    /** Returns a copy with the same resources and other peers. */
+    public Plan withPeers(PersistentSortedMap<Subject, PeerPlan> others) {
+        return withTunnels(ip, relay, direct, others, clusterPaths);
     }
 
     /** Returns whether both plans require the same resources on the host, ignoring the reasons. */

@@ -216,7 +216,12 @@ final class FabricStatusBuilder {
         if (first == null || last == null) {
             return;
         }
-        if (a.connector || b.connector) {
+        // A connector does not report the health of a node that has never connected to it.
+        boolean untried =
+                Stream.of(first.end(), last.end())
+                        .allMatch(
+                                end -> end.state() == TunnelHealth.PLANNED && end.cause() == null);
+        if ((a.connector || b.connector) && !untried) {
             low.health.addConnectorTunnel(failure(ofLow) != null ? null : failure(ofHigh));
             high.health.addConnectorTunnel(failure(ofHigh) != null ? null : failure(ofLow));
         }

@@ -5,6 +5,7 @@ package io.selvedge.node.core;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PeerPath;
@@ -46,7 +47,7 @@ public sealed interface NodeInput {
      */
     record PeersProbed(Map<Subject, PeerHealthFlapDamper.ProbeResult> peers) implements NodeInput {
         public PeersProbed {
-            peers = Map.copyOf(peers);
+            peers = PersistentSortedMap.copyOf(peers);
         }
     }
 

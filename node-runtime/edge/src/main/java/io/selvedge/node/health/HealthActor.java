@@ -14,6 +14,7 @@ import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.paths.IcmpProber;
@@ -23,6 +24,7 @@ import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.timer.AdaptiveTicker;
+import io.selvedge.paths.ActivePeers;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.PathHealth;
@@ -42,7 +44,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -169,8 +170,9 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private final HealthEvaluator evaluator;
     private final HealthChangeDetector changes = new HealthChangeDetector();
 
-    /** The time since which each peer has used its current path, by peer name. */
-    private Map<String, Long> pathSince = Map.of();
+    private final ActivePeers activePeers = new ActivePeers();
+    private PersistentSortedMap<String, PeerPath> lastPaths = PersistentSortedMap.empty();
+    private PersistentSortedMap<String, PeerHealth> healths = PersistentSortedMap.empty();
 
     /**
      * The peers that are throttled for flooding this node. They are not probed, because the replies
@@ -179,6 +181,10 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private Set<IpAddress> throttled = Set.of();
 
     private @Nullable Plan plan;
+
+    /** The plan with only the {@link ActivePeers}, which are probed. */
+    private @Nullable Plan probed;
+
     private long evaluatedAt;
 
     /** Limits the fast probes that confirm a latency change, which jitter requests constantly. */
@@ -190,7 +196,8 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private Map<IpAddress, IpAddress> connectors = Map.of();
     private @Nullable NodeInput lastConnectorReport;
     private @Nullable NodeInput lastRelayReport;
-    private Map<Subject, PeerHealthFlapDamper.ProbeResult> lastPeerReport = Map.of();
+    private PersistentSortedMap<Subject, PeerHealthFlapDamper.ProbeResult> lastPeerReport =
+            PersistentSortedMap.empty();
 
     private HealthActor(
             ActorContext<Command> context, TimerScheduler<Command> timers, Dependencies deps) {
@@ -264,15 +271,38 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
             ticker.wake();
         }
         plan = applied.plan();
-        connectors = probeTargets.connectorsByTarget(applied.plan());
-        boolean inCloud = !applied.plan().cloud().connectorAddresses().isEmpty();
+        updateProbed(applied.plan());
+        return this;
+    }
+
+    /** Selects the peers to probe, and returns the plan with only those. */
+    private Plan updateProbed(Plan applied) {
+        var paths = PersistentSortedMap.copyOf(deps.statusRegistry().paths().peers());
+        var connected =
+                paths.values().stream()
+                        .filter(path -> path.state() == PeerPath.State.UP)
+                        .map(PeerPath::peer);
+        var next = applied.withPeers(activePeers.update(applied.peers(), connected, nowMillis()));
+        var flooding = deps.statusRegistry().throttled().peers();
+        if (probed == null || !next.equals(probed) || !flooding.equals(throttled)) {
+            probed = next;
+            throttled = flooding;
+            watch(next);
+        }
+        onPathsChanged(paths);
+        return probed;
+    }
+
+    private void watch(Plan current) {
+        connectors = probeTargets.connectorsByTarget(current);
+        boolean inCloud = !current.cloud().connectorAddresses().isEmpty();
         var targetsByProber = new HashMap<ProberKey, SortedSet<IpAddress>>();
         var all = new TreeSet<IpAddress>();
-        for (var peer : applied.plan().peers().values()) {
+        for (var peer : current.peers().values()) {
             if (throttled.contains(peer.address())) {
                 continue;
             }
-            for (var probeTarget : probeTargets.of(applied.plan(), peer)) {
+            for (var probeTarget : probeTargets.of(current, peer)) {
                 var key =
                         new ProberKey(
                                 probeTarget.from(), connectors.containsKey(probeTarget.target()));
@@ -303,7 +333,6 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                         .watch(targets, targets));
         history.retain(all);
         latencies.retain(all);
-        return this;
     }
 
     private Behavior<Command> onAnswered(ProbeAnswered answer) {
@@ -395,50 +424,39 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
 
     private Behavior<Command> onTick() {
         deps.statusRegistry().heartbeats().beat("health");
-        var current = plan;
-        if (current == null) {
+        var applied = plan;
+        if (applied == null) {
             return this;
         }
-        if (ticker.isSlow() && !isEvaluationDue() && !clusterMtus.isDue(current)) {
-            deps.hostChecks().tick(current);
+        if (ticker.isSlow() && !isEvaluationDue() && !clusterMtus.isDue(applied)) {
+            deps.hostChecks().tick(applied);
             ticker.endTick(canChecksWait());
             return this;
         }
         evaluatedAt = nowMillis();
         hasNewReplies = false;
-        if (!throttled.equals(deps.statusRegistry().throttled().peers())) {
-            throttled = deps.statusRegistry().throttled().peers();
-            onPlanApplied(new PlanApplied(current));
-        }
-        var paths = deps.statusRegistry().paths().peers();
-        probeFasterOnPathChange(paths);
-        var healths = new TreeMap<String, PeerHealth>();
-        for (var peer : current.peers().values()) {
-            var path = paths.get(peer.name());
-            var health =
-                    throttled.contains(peer.address())
-                                    && path != null
-                                    && path.state() == PeerPath.State.UP
-                            ? HealthEvaluator.ofFloodingPeer(peer)
-                            : evaluator.of(current, peer, path);
-            if (path != null
-                    && (health.health() == PathHealth.HEALTHY
-                            || pathMtus.podFault(peer.name()) != null)) {
-                requestMtuSearch(current, peer, path, health.quality());
+        var current = updateProbed(applied);
+        var paths = lastPaths;
+        var round = activePeers.nextRound();
+        round.removed().forEach(peer -> healths = healths.with(peer.name(), null));
+        for (var peer : round.examined().values()) {
+            var health = evaluate(current, peer, paths.get(peer.name()));
+            if (!health.equals(healths.get(peer.name()))) {
+                healths = healths.with(peer.name(), health);
             }
-            healths.put(peer.name(), health);
             deps.statusRegistry().flightRecorder().observe(health);
         }
         pathMtus.retain(healths.keySet());
-        clusterMtus.request(current, tasks);
+        clusterMtus.request(applied, tasks);
         requestTcpUdpCheck(current);
         requestDiagnosis(current);
-        tasks.endRound(healths.size());
+        tasks.endRound(current.peers().size());
         deps.statusRegistry().publish(new StatusRegistry.TunnelHealthByPeer(healths));
-        deps.hostChecks().tick(current);
-        reportPeers(current, healths);
+        deps.hostChecks().tick(applied);
+        reportPeers(current, round);
         var own = LocalNodeHealth.of(deps.statusRegistry());
-        changes.observe(current, healths, own, nowMillis()).forEach(deps.core());
+        changes.observe(round, current.peers().keySet(), healths, own, nowMillis())
+                .forEach(deps.core());
         var verified =
                 new NodeInput.RelayedPathsVerified(
                         HealthEvaluator.verifiedRelays(current, paths, healths));
@@ -453,6 +471,24 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                         && changes.isSettled()
                         && canChecksWait());
         return this;
+    }
+
+    private PeerHealth evaluate(Plan current, PeerPlan peer, @Nullable PeerPath path) {
+        if (!current.peers().containsKey(peer.peer())) {
+            return HealthEvaluator.ofInactivePeer(peer, path, healths.get(peer.name()));
+        }
+        var health =
+                throttled.contains(peer.address())
+                                && path != null
+                                && path.state() == PeerPath.State.UP
+                        ? HealthEvaluator.ofFloodingPeer(peer)
+                        : evaluator.of(current, peer, path);
+        if (path != null
+                && (health.health() == PathHealth.HEALTHY
+                        || pathMtus.podFault(peer.name()) != null)) {
+            requestMtuSearch(current, peer, path, health.quality());
+        }
+        return health;
     }
 
     private boolean isEvaluationDue() {
@@ -471,18 +507,23 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
                 && diagnoses.nextDueAt() > nowMillis() + interval;
     }
 
-    private void reportPeers(Plan current, Map<String, PeerHealth> healths) {
-        var now = new HashMap<Subject, PeerHealthFlapDamper.ProbeResult>();
-        for (var peer : current.peers().values()) {
+    private void reportPeers(Plan current, ActivePeers.Round round) {
+        var now = lastPeerReport;
+        for (var peer : round.removed()) {
+            now = now.with(peer.peer(), null);
+        }
+        for (var peer : round.examined().values()) {
             var target = probeTargets.of(current, peer).getFirst().target();
             var reported = Objects.requireNonNull(healths.get(peer.name())).health();
             // Services avoid a path that stalls or loses packets, if they have a choice.
             var immediate = history.of(target, nowMillis()).health();
             boolean worse = immediate != PathHealth.UNKNOWN && immediate.compareTo(reported) < 0;
-            now.put(
-                    peer.peer(),
+            var result =
                     new PeerHealthFlapDamper.ProbeResult(
-                            worse ? immediate : reported, latencies.of(target)));
+                            worse ? immediate : reported, latencies.of(target));
+            if (!result.equals(now.get(peer.peer()))) {
+                now = now.with(peer.peer(), result);
+            }
         }
         if (!now.equals(lastPeerReport)) {
             lastPeerReport = now;
@@ -494,13 +535,19 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
      * Increases the probe rate when any path has changed, so that a recovery is reported as quickly
      * as a failure.
      */
-    private void probeFasterOnPathChange(Map<String, PeerPath> paths) {
-        var now = new HashMap<String, Long>();
-        paths.forEach((peer, path) -> now.put(peer, path.sinceMillis()));
-        if (!now.equals(pathSince)) {
-            pathSince = now;
+    private void onPathsChanged(PersistentSortedMap<String, PeerPath> paths) {
+        boolean replaced = false;
+        for (var peer : paths.changedKeys(lastPaths)) {
+            var before = lastPaths.get(peer);
+            var path = paths.get(peer);
+            replaced |=
+                    before == null || path == null || before.sinceMillis() != path.sinceMillis();
+            activePeers.examine(peer);
+        }
+        if (replaced) {
             deps.probeFaster().run();
         }
+        lastPaths = paths;
     }
 
     private void requestDiagnosis(Plan current) {

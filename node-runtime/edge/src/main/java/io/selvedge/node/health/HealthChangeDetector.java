@@ -7,14 +7,15 @@ import io.selvedge.model.Problem;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.LocalNodeHealth;
+import io.selvedge.paths.ActivePeers;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
-import io.selvedge.plan.Plan;
 import io.selvedge.report.HealthDebouncer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Detects the changes in the health of this node and its tunnels that must be reported to the audit
@@ -28,19 +29,26 @@ final class HealthChangeDetector {
     /**
      * Records the results of one evaluation, and returns the changes to report.
      *
+     * @param probed the peers whose health is reported; the state of the others' tunnels already
+     *     shows that they are offline
      * @param healths the health of each tunnel, by peer name
      * @param now the time in milliseconds on a monotonic clock
      */
     List<NodeInput.HealthChanged> observe(
-            Plan plan, Map<String, PeerHealth> healths, LocalNodeHealth own, long now) {
+            ActivePeers.Round round,
+            Set<Subject> probed,
+            Map<String, PeerHealth> healths,
+            LocalNodeHealth own,
+            long now) {
         var changes = new ArrayList<NodeInput.HealthChanged>();
-        tunnels.keySet().retainAll(plan.peers().keySet());
-        for (var peer : plan.peers().values()) {
+        round.removed().forEach(peer -> tunnels.remove(peer.peer()));
+        for (var peer : round.examined().values()) {
             var debouncer =
                     tunnels.computeIfAbsent(peer.peer(), _ -> new HealthDebouncer(firstRound));
             var health = healths.get(peer.name());
             // A tunnel that has not been probed yet is unknown and has no fault.
             if (health != null
+                    && probed.contains(peer.peer())
                     && (health.health() != PathHealth.UNKNOWN || health.fault() != null)) {
                 for (var change : debouncer.observe(observation(health), now)) {
                     changes.add(new NodeInput.HealthChanged(peer.peer(), change));

@@ -131,6 +131,17 @@ record HealthEvaluator(
         return verified;
     }
 
+    /** Returns the health of an offline peer that is neither probed nor diagnosed. */
+    static PeerHealth ofInactivePeer(
+            PeerPlan peer, @Nullable PeerPath path, @Nullable PeerHealth before) {
+        if (path == null) {
+            return health(peer, PathHealth.UNKNOWN, ProbeSummary.NONE, null);
+        }
+        long lastReplyAt = before == null ? ProbeSummary.NEVER : before.lastReplyAt();
+        return new PeerHealth(
+                peer.name(), PathHealth.DOWN, lastReplyAt, NO_TUNNEL, PathQuality.UNKNOWN);
+    }
+
     static PeerHealth ofFloodingPeer(PeerPlan peer) {
         return health(
                 peer,

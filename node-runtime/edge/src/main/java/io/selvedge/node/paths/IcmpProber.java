@@ -84,6 +84,7 @@ public final class IcmpProber implements Prober {
     private final Set<IpAddress> extended = new HashSet<>();
     private Runnable stopSeries = () -> {};
     private @Nullable SeriesListener current;
+    private long nextSeriesAt;
     private boolean failing;
 
     /** Whether the probe rate has increased since the current series was chosen. */
@@ -231,6 +232,18 @@ public final class IcmpProber implements Prober {
         repeated.retainAll(watched);
         answers.clear();
         extended.clear();
+        if (current != null && !current.fast && purpose == Purpose.HEALTH && !hasFastMode()) {
+            // The other targets wait for the next round, or every new peer would cause a round.
+            if (!added.isEmpty()) {
+                var once = new PingSeries(format, List.copyOf(added), 1, 0, purpose.timeoutMillis);
+                var _ = pinger.start(once, 0, new SeriesListener(false, 0));
+            }
+            long delay = nextSeriesAt - probeRate.nowMillis();
+            if (delay > 0) {
+                restart((int) delay);
+            }
+            return;
+        }
         if (!added.isEmpty()) {
             probeRate.startFastMode();
         }
@@ -241,6 +254,7 @@ public final class IcmpProber implements Prober {
     private void restart(int delayMillis) {
         stopSeries.run();
         current = null;
+        nextSeriesAt = probeRate.nowMillis() + delayMillis;
         if (!probeRate.isFast()) {
             suspects.stream().filter(this::isUndecided).findFirst().ifPresent(this::suspect);
         }

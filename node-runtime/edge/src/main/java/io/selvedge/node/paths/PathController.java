@@ -6,11 +6,13 @@ import io.selvedge.driver.Driver;
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Subject;
 import io.selvedge.node.core.NodeInput;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.FlightRecorder;
+import io.selvedge.paths.ActivePeers;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
@@ -123,13 +125,11 @@ public final class PathController implements AutoCloseable {
     private boolean clusterPathChanged;
     private @Nullable Plan plan;
 
-    /** The plan in which the remote edges are peers. Only path selection may treat them as such. */
-    private @Nullable Plan withRemoteEdges;
-
     /** Null until a plan contains a remote edge. */
     private @Nullable RemoteEdgeTunnelReporter remoteEdges;
 
-    private SortedMap<String, PeerPath> paths = new TreeMap<>();
+    private final ActivePeers activePeers = new ActivePeers();
+    private PersistentSortedMap<String, PeerPath> paths = PersistentSortedMap.empty();
     private @Nullable Collection<? extends HostResource> routes;
     private @Nullable SortedSet<String> appliedRoutes;
     private final Map<IkeDaemon, SaListDebouncer> debouncers = new EnumMap<>(IkeDaemon.class);
@@ -211,8 +211,7 @@ public final class PathController implements AutoCloseable {
             return false;
         }
         plan = next;
-        withRemoteEdges = next.withRemoteEdgesAsPeers();
-        probes.setPlan(withRemoteEdges);
+        probes.setPlan(next.withRemoteEdgesAsPeers());
         return true;
     }
 
@@ -270,16 +269,16 @@ public final class PathController implements AutoCloseable {
     public void reconcile() throws IOException {
         forceNext = false;
         clusterPathChanged = false;
-        var current = Objects.requireNonNull(plan, "cannot reconcile paths before a plan is set");
-        var all = Objects.requireNonNull(withRemoteEdges);
+        var planned = Objects.requireNonNull(plan, "cannot reconcile paths before a plan is set");
         try {
-            var observed = observe().matchedTo(all);
+            var listed = observe();
+            activePeers.update(planned.peers(), listed.relayPeers(), millis.getAsLong());
+            var round = activePeers.nextRound();
+            var current = planned.withPeers(round.examined());
+            var all = current.withRemoteEdgesAsPeers();
+            var observed = listed.matchedTo(all);
             var decision = logic.step(all, observed, millis.getAsLong());
-            paths = logic.paths();
-            allUp =
-                    !paths.isEmpty()
-                            && paths.values().stream().allMatch(path -> path.state() == State.UP);
-            current.clusterPaths().edges().values().forEach(edge -> paths.remove(edge.name()));
+            updatePaths(round, logic.paths());
             settled = decision.settled();
             if (!decision.unresponsive().isEmpty()
                     || !decision.abandoned().isEmpty()
@@ -321,6 +320,24 @@ public final class PathController implements AutoCloseable {
             routes = null;
             throw failed;
         }
+    }
+
+    /** Stores the selected paths. Peers that were not examined keep theirs. */
+    private void updatePaths(ActivePeers.Round round, SortedMap<String, PeerPath> selected) {
+        round.removed().forEach(peer -> paths = paths.with(peer.name(), null));
+        for (var peer : round.examined().values()) {
+            var known = paths.get(peer.name());
+            var path = Objects.requireNonNull(selected.get(peer.name()));
+            if (known != null && known.isSamePath(path)) {
+                path = path.withSince(known.sinceMillis());
+            }
+            if (!path.equals(known)) {
+                paths = paths.with(peer.name(), path);
+            }
+        }
+        allUp =
+                !selected.isEmpty()
+                        && selected.values().stream().allMatch(path -> path.state() == State.UP);
     }
 
     @Override

@@ -100,13 +100,13 @@ public final class FlightRecorder {
     }
 
     /**
-     * Records the observed paths and packet counters, and discards the history of peers that are no
-     * longer in the plan.
+     * Records the paths and packet counters of the plan's peers, and discards the history of peers
+     * that have no path.
      */
     public synchronized void observe(
             Plan plan, IkeSaAndRouteSnapshot observed, Map<String, PeerPath> paths) {
         long now = millis.getAsLong();
-        histories.keySet().retainAll(paths.keySet());
+
         for (var peer : plan.peers().values()) {
             var path = paths.get(peer.name());
             var history = history(peer.name());
@@ -126,6 +126,9 @@ public final class FlightRecorder {
                     failed(peer.name(), history);
                 }
             }
+        }
+        if (histories.size() > paths.size()) {
+            histories.keySet().retainAll(paths.keySet());
         }
     }
 

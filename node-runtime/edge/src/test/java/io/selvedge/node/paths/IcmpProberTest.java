@@ -85,6 +85,25 @@ class IcmpProberTest {
     }
 
     @Test
+    void probesOnlyTheNewAddressAtOnceAmongManyAndThenKeepsTheSchedule() {
+        var targets = new TreeSet<IpAddress>();
+        for (int i = 1; i <= 100; i++) {
+            targets.add(IpAddress.parse("100.71.1." + i));
+        }
+        var prober = open(Purpose.HEALTH);
+        prober.watch(targets, targets);
+        pinger.advance(5_000);
+        losses.clear();
+        targets.add(PEER);
+        prober.watch(targets, targets);
+        pinger.advance(5_000);
+        assertThat(replies).hasSize(1);
+        assertThat(losses).as("the other addresses, which never reply").isEmpty();
+        pinger.advance(9_000);
+        assertThat(replies).hasSize(2);
+    }
+
+    @Test
     void usesNewFlowEveryFiveSecondsWithinCloud() {
         idle(Purpose.IN_CLOUD, PEERS);
         pinger.advance(60_000);
