@@ -11,4 +11,3 @@
 package io.selvedge.report;
 
 import org.jspecify.annotations.NullMarked;
-

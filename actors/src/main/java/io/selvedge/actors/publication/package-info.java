@@ -12,4 +12,3 @@
 package io.selvedge.actors.publication;
 
 import org.jspecify.annotations.NullMarked;
-

@@ -9,4 +9,3 @@
 package io.selvedge.replication.index;
 
 import org.jspecify.annotations.NullMarked;
-

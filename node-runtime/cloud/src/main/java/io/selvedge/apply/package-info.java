@@ -9,4 +9,3 @@
 package io.selvedge.apply;
 
 import org.jspecify.annotations.NullMarked;
-

@@ -10,4 +10,3 @@
 package io.selvedge.cli.connectivity;
 
 import org.jspecify.annotations.NullMarked;
-
