@@ -4,9 +4,11 @@ package io.selvedge.actors.failover;
 
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.ShardedEntities;
+import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.actors.sharding.CloudNode;
 import io.selvedge.actors.sharding.CloudNodeLocation;
 import io.selvedge.membership.TlsStores;
@@ -131,7 +133,11 @@ final class CloudMain {
     private static boolean hostsFabricEntity(CloudNode node) {
         try {
             return node.system()
-                    .actorSelection("/system/sharding/Cluster/*/" + FABRIC)
+                    .actorSelection(
+                            "/system/sharding/"
+                                    + PersistenceIds.kind(EntityKind.FABRIC)
+                                    + "/*/"
+                                    + FABRIC)
                     .resolveOne(Duration.ofSeconds(1))
                     .toCompletableFuture()
                     .get(1, TimeUnit.SECONDS)

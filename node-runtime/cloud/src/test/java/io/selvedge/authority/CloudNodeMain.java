@@ -6,7 +6,9 @@ import akka.actor.ActorSystem;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.audit.AuditRetention;
+import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.api.SampleAuditHistory;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.bootstrap.CloudNodeDiscoverySources;
@@ -156,7 +158,11 @@ final class CloudNodeMain {
         var current = system;
         try {
             return current != null
-                    && current.actorSelection("/system/sharding/Cluster/*/" + CLUSTER)
+                    && current.actorSelection(
+                                    "/system/sharding/"
+                                            + PersistenceIds.kind(EntityKind.FABRIC)
+                                            + "/*/"
+                                            + CLUSTER)
                             .resolveOne(Duration.ofSeconds(1))
                             .toCompletableFuture()
                             .get(1, TimeUnit.SECONDS)
