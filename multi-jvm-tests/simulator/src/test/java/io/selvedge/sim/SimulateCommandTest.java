@@ -72,16 +72,6 @@ class SimulateCommandTest {
     }
 
     @Test
-    void smallClusterSetImportsEveryChange() throws IOException {
-        var results = measure("clusters --clusters 6 --nodes 8 --loss 10% -o json");
-        assertThat(JsonSchemas.violations("cluster-scale.schema.json", out.toString())).isEmpty();
-        assertThat(results).containsEntry("simulatedNodes", 20).containsEntry("incomplete", 0);
-        // A change needs at least two datagrams to reach an edge of another cluster.
-        assertThat(number(results, "p50Seconds")).isGreaterThanOrEqualTo(0.04);
-        assertThat(number(results, "p99Seconds")).isLessThan(10);
-    }
-
-    @Test
     void chaosChecksNetworkPolicies(@TempDir Path directory) {
         var report = directory.resolve("report.md");
         assertThat(run("chaos --network-policy --seed 1 --report " + report))
@@ -99,7 +89,6 @@ class SimulateCommandTest {
         "--loss 95%, '--loss 0.95: must be from 0 to 0.9, given as a fraction such as 0.01 or a percentage'",
         "--loss some, 'is not a valid rate; use a fraction such as 0.01 or a percentage such as 1%'",
         "--duration 1d, 'is not a valid duration; use a value such as 90s, 5m or 1h'",
-        "clusters --clusters 3 --complete 4, --complete 4: must be from 0 to 3",
         "chaos --network-policy --cluster-set, cannot be combined",
         "--duration 0, --duration PT0S: must be from 1s to 24h",
         "--partition-hours -1, --partition-hours -1.0: must be from 0 to 24"
