@@ -85,9 +85,8 @@ public final class DnsChecks {
                         .toList();
         Supplier<String> explanation =
                 () ->
-                        ("node %d answered %s for service %d, while its known live"
-                                        + " endpoints are %s")
-                                .formatted(node.number(), addresses, service, alive);
+                        "node %d answered %s for service %d, while it knows the endpoints %s, of which %s are live"
+                                .formatted(node.number(), addresses, service, spec.pods(), alive);
         SafetyInvariants.check(
                 addresses.containsAll(alive),
                 "DNS answers include every live endpoint",

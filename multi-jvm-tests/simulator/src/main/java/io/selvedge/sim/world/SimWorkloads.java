@@ -86,9 +86,11 @@ public final class SimWorkloads {
                 lastFailureAt = now;
                 long overdue = now - lastReportAt - GRACE_MILLIS;
                 nodeUnknown |= overdue >= (variant % 2 == 0 ? REPORT_MILLIS : 0);
-                podsMarked |= overdue >= (variant % 2 == 0 ? 0 : REPORT_MILLIS);
                 nodeWasMarked |= nodeUnknown;
-                beforeOutage = reported;
+                if (overdue >= (variant % 2 == 0 ? 0 : REPORT_MILLIS)) {
+                    podsMarked = true;
+                    beforeOutage = reported;
+                }
                 return;
             }
             lastReportAt = now;
