@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Emulates a group of edge nodes . The edges share one IP address and one IKE daemon, but each has
+ * Emulates a group of edge nodes. The edges share one IP address and one IKE daemon, but each has
  * its own key. The kernel answers health probes to their addresses. A group is small because the
  * daemon's CPU cost per tunnel grows with its number of tunnels.
  */
