@@ -283,10 +283,9 @@ public final class FloodLimits {
 
     /**
      * The maximum number of report messages that are queued for processing. The same limit applies
-     * separately to acknowledgements. A message can cause dozens of journal writes, behind which a
-     * revocation has to wait.
+     * separately to acknowledgements.
      */
-    public static final int MAX_QUEUED_REPORTS = 32;
+    public static final int MAX_QUEUED_REPORTS = 256;
 
     /**
      * The maximum number of DNS TCP connections from the node's pods. The same limit applies
