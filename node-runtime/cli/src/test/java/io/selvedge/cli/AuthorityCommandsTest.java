@@ -271,7 +271,7 @@ class AuthorityCommandsTest {
         assertThat(out.toString())
                 .isEqualTo(
                         """
-                        NODE   HEALTH    TUNNELS         RECORDS   RTT  LOSS
+                        NODE   HEALTH    TUNNELS         RECORDS
                         edge1  healthy   2 of 2 healthy  synced
                         edge2  degraded  1 of 2 healthy  outdated
                         edge3  unknown
