@@ -33,7 +33,9 @@ public final class RecordRecovery {
         var missing = new ArrayList<SignedRecord>();
         var known = published;
         for (var record : found) {
-            if (record.header().writer().equals(authority) && known.lacks(record)) {
+            if (record.header().writer().equals(authority)
+                    && !ProvisionalRevocation.matches(record)
+                    && known.lacks(record)) {
                 missing.add(record);
                 known = known.recovered(record);
             }

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -48,7 +49,7 @@ record FleetBenchmark(
             var file = Files.writeString(directory.resolve("lab.yaml"), lab());
             var fabric = Files.writeString(directory.resolve("fabric.yaml"), fabric());
             try {
-                return build.measureLab(directory, progress, this::measure);
+                return build.measureLab(directory, progress, lab -> measure(build, lab));
             } finally {
                 for (var path : List.of(file, fabric, directory)) {
                     Files.delete(path);
@@ -124,7 +125,7 @@ record FleetBenchmark(
         return number == 0 ? CONNECTOR : CONNECTOR + number;
     }
 
-    private List<Measurement> measure(Lab lab) throws IOException {
+    private List<Measurement> measure(GitCheckout build, Lab lab) throws IOException {
 
         var connector = NetnsProcesses.of(lab.netns(CONNECTOR));
         settle(connector);
@@ -163,6 +164,10 @@ record FleetBenchmark(
                                     site.restartDaemon();
                                     return site.connect();
                                 });
+                AtomicFile.write(
+                        lab.intentDirectory().resolve("pair.yaml"),
+                        community("pair", Stream.of("a", "b")));
+                awaitReplies(lab, true);
                 tunnels.restartDaemons();
                 lab.process(CONNECTOR).kill();
                 TunnelBenchmark.daemons(lab.files().resolve("nodes", CONNECTOR, "data"))
@@ -170,6 +175,9 @@ record FleetBenchmark(
                 agents.reportOutage();
                 start = System.nanoTime();
                 lab.process(CONNECTOR).start();
+                var revocation =
+                        CompletableFuture.supplyAsync(
+                                () -> revocationSeconds(build, lab), Thread::startVirtualThread);
                 tunnels.connect();
                 double recovery = secondsSince(start);
                 awaitServed(agents, tunnels);
@@ -221,9 +229,39 @@ record FleetBenchmark(
                                 "reportsSeconds",
                                 "  and until all reports are acknowledged",
                                 Unit.SECONDS,
-                                secondsSince(start)));
+                                secondsSince(start)),
+                        new Measurement(
+                                "revocationSeconds",
+                                "time until an edge applies a revocation, during the recovery",
+                                Unit.SECONDS,
+                                revocation.join()));
             }
         }
+    }
+
+    /**
+     * Revokes one complete edge as soon as both have reconnected, and waits for the other to remove
+     * it.
+     */
+    private double revocationSeconds(GitCheckout build, Lab lab) {
+        awaitReplies(lab, true);
+        long start = System.nanoTime();
+        var command =
+                CompletableFuture.runAsync(
+                        () -> build.selvedge("revoke", "b", "--yes", "--lab", GitCheckout.LAB),
+                        Thread::startVirtualThread);
+        while (!command.isCompletedExceptionally()
+                && lab.requireStatus("a").tunnels().stream()
+                        .anyMatch(tunnel -> tunnel.peer().equals("b"))) {
+            if (System.nanoTime() - start > TIMEOUT.toNanos()) {
+                throw new LabException("a revocation had no effect within " + TIMEOUT);
+            }
+            Await.sleep(Duration.ofMillis(200));
+        }
+        double seconds = secondsSince(start);
+        command.join();
+        progress.print("a revocation took effect after %.1f s".formatted(seconds));
+        return seconds;
     }
 
     /** Returns the Nodes of one file, and the Communities that start with one of them. */

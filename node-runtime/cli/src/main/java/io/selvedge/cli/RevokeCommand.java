@@ -7,14 +7,19 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.NodeInventory;
-import io.selvedge.enrollment.NodeInventoryEntry;
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.RecordType;
 import io.selvedge.model.Role;
+import io.selvedge.replication.record.DecodedRecord;
+import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -55,14 +60,8 @@ final class RevokeCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         var enrollment = node.enrollment();
-        var listed =
-                findNode(
-                        NodeInventory.read(
-                                        enrollment,
-                                        node.runningAuthority().storedRecords(),
-                                        Instant.now())
-                                .nodes());
-        var name = listed.name();
+        var target = findNode(enrollment, node.runningAuthority().storedRecords());
+        var name = target.name();
         if (name.equals(node.settings().name())) {
             throw new CommandException(
                     ExitCode.USAGE,
@@ -91,7 +90,7 @@ final class RevokeCommand implements Callable<Integer> {
                 ("revoked key %.8s of %s; each node disconnects from %s when it"
                                 + " receives the revocation")
                         .formatted(key, name, name),
-                nextSteps(listed).toArray(String[]::new));
+                nextSteps(target).toArray(String[]::new));
         return ExitCode.DONE.code();
     }
 
@@ -100,12 +99,29 @@ final class RevokeCommand implements Callable<Integer> {
         prompt.confirm("permanently revoke the keys of %s in %s".formatted(nameOrKey, cluster));
     }
 
-    private NodeInventoryEntry findNode(List<NodeInventoryEntry> nodes) {
+    private record Target(String name, Set<Role> roles) {}
+
+    /**
+     * Searches the grants first, because reading the manifests of a large fabric takes many
+     * seconds.
+     */
+    private Target findNode(NodeEnrollment enrollment, List<SignedRecord> records)
+            throws IOException {
+        for (var record : records) {
+            if (record.header().type().equals(RecordType.NODE_GRANT)
+                    && record.decode().map(DecodedRecord::payload).orElse(null)
+                            instanceof NodeGrant grant
+                    && grant.name().equals(nameOrKey)) {
+                return new Target(grant.name(), grant.roles());
+            }
+        }
+        var nodes = NodeInventory.read(enrollment, records, Instant.now()).nodes();
         var hex = nameOrKey.toLowerCase(Locale.ROOT);
         return nodes.stream()
                 .filter(each -> each.name().equals(nameOrKey))
                 .findFirst()
                 .or(() -> nodes.stream().filter(each -> each.hasKeyPrefix(hex)).findFirst())
+                .map(each -> new Target(each.name(), each.roles()))
                 .orElseThrow(() ->
                         new CommandException(
                                 ExitCode.NOT_FOUND,
@@ -114,7 +130,7 @@ final class RevokeCommand implements Callable<Integer> {
                                         .formatted(nameOrKey)));
     }
 
-    private static List<String> nextSteps(NodeInventoryEntry node) {
+    private static List<String> nextSteps(Target node) {
         var nextSteps = new ArrayList<String>();
         if (node.roles().contains(Role.CLOUD)) {
             nextSteps.add(

@@ -55,15 +55,7 @@ public final class JoinRequestHandler {
                             .formatted(request.node()));
         }
         var keys = keys(request);
-        // ReinstalledNodeReadmission marks lost keys as revoked, but does not wait for the
-        // publication.
-        var authority = enrollment.authority();
-        var registered = new RegistrationStore(authority.registrations()).of(request.node());
-        var previous = registered.isRevocationPending() ? registered.keys() : null;
-        var harmless = TokenReusePolicy.read(authority, request.node()).harmless();
-        if (previous != null && harmless.contains(previous.recordKey())) {
-            enrollment.awaitRevoked(request.node(), previous.recordKey());
-        }
+        enrollment.awaitPendingRevocation(request.node());
         return grant(request, keys);
     }
 

@@ -3,6 +3,7 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.actors.publication.ProvisionalRevocation;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.disk.SecretDirectory;
 import io.selvedge.intent.IntentResult;
@@ -19,6 +20,7 @@ import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -41,6 +43,11 @@ import org.jspecify.annotations.Nullable;
  */
 public record NodeEnrollment(
         AuthorityDirectory authority, Path manifests, GrantAwaiter grantIssuer) {
+    /**
+     * How long {@link #revoke} waits for the journal, although the revocation is already in effect.
+     */
+    private static final Duration JOURNAL_WAIT = Duration.ofSeconds(5);
+
     /**
      * The result of enrolling nodes.
      *
@@ -124,6 +131,9 @@ public record NodeEnrollment(
      */
     public EnrollmentResult enroll(SortedMap<String, Path> directories) throws IOException {
         requireDeclared(intent(), directories.keySet());
+        for (var node : directories.keySet()) {
+            awaitPendingRevocation(node);
+        }
         try (var _ = authority.lock()) {
             var nodes = new ArrayList<StagedEnrollmentDirectory>();
             var random = new SecureRandom();
@@ -215,16 +225,41 @@ public record NodeEnrollment(
             }
             registrations.put(node, revoked);
         }
-        awaitRevoked(node, keys.recordKey());
-        return keys.recordKey();
+        var key = keys.recordKey();
+        long deadline = System.nanoTime() + JOURNAL_WAIT.toNanos();
+        var published =
+                grantIssuer.await(
+                        authority.with(manifests),
+                        records ->
+                                isRevokedOrUnknown(key, records, System.nanoTime() - deadline > 0));
+        if (isRevokedOrUnknown(key, published.records(), false)) {
+            clearKeys(node, key);
+        }
+        return key;
     }
 
     /**
-     * Waits until the authority has published the revocation, then clears the registration so that
+     * Waits until the authority has journaled the revocation of a node's keys, if one is pending.
+     */
+    void awaitPendingRevocation(String node) throws IOException {
+        var registered = new RegistrationStore(authority.registrations()).of(node);
+        var keys = registered.keys();
+        if (keys != null && registered.isRevocationPending()) {
+            awaitRevoked(node, keys.recordKey());
+        }
+    }
+
+    /**
+     * Waits until the authority has journaled the revocation, then clears the registration so that
      * new keys can be registered.
      */
     void awaitRevoked(String node, RecordPublicKey key) throws IOException {
-        grantIssuer.await(authority.with(manifests), records -> isRevokedOrUnknown(key, records));
+        grantIssuer.await(
+                authority.with(manifests), records -> isRevokedOrUnknown(key, records, false));
+        clearKeys(node, key);
+    }
+
+    private void clearKeys(String node, RecordPublicKey key) throws IOException {
         var registrations = new RegistrationStore(authority.registrations());
         try (var _ = authority.lock()) {
             var now = registrations.of(node);
@@ -236,10 +271,14 @@ public record NodeEnrollment(
 
     /**
      * Returns whether the key's revocation is published, or the key never had a published grant.
+     *
+     * @param provisional whether a {@link ProvisionalRevocation} is sufficient
      */
-    private static boolean isRevokedOrUnknown(RecordPublicKey key, List<SignedRecord> published) {
+    private static boolean isRevokedOrUnknown(
+            RecordPublicKey key, List<SignedRecord> published, boolean provisional) {
         return !grants(published).containsKey(key)
                 || published.stream()
+                        .filter(record -> provisional || !ProvisionalRevocation.matches(record))
                         .anyMatch(record ->
                                 payload(record) instanceof Revocation(var revoked, _, _)
                                         && revoked.equals(key));

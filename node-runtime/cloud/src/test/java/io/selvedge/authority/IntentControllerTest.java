@@ -50,10 +50,12 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -145,6 +147,62 @@ class IntentControllerTest {
                             .until(() ->
                                     newRecords(reconciler, before).stream()
                                             .anyMatch(IntentControllerTest::isRevocation));
+                });
+    }
+
+    @Test
+    void revokesWithoutTheEntitiesAndJournalsTheRevocationLater() throws Exception {
+        var registrations = new RegistrationStore(directories.registrations());
+        var key = Objects.requireNonNull(registrations.of("edge1").keys()).recordKey();
+        var cores = new EntityFactory("beijing", RecordSigningKeyFile.read(directories.key()));
+        var stored = new CopyOnWriteArrayList<>(enrolled.published());
+        var records =
+                new ClusterSetRecordLookup(
+                        () -> View.of(SignedRecordFilters.decoded(stored), cores.signer().key()),
+                        _ -> new CompletableFuture<>());
+        // The lookup never completes, so no command reaches an entity.
+        try (var journal =
+                        Journal.open(
+                                journal(directories),
+                                new CloudNodeCountCheck(
+                                        "beijing", "cloud1", new TreeSet<>(List.of("cloud1"))));
+                var entities = new LocalEntityClient(journal, cores);
+                var _ =
+                        IntentController.start(
+                                directories,
+                                cores,
+                                entities,
+                                records,
+                                stored::addAll,
+                                null,
+                                ObjectListener.NONE,
+                                _ -> {})) {
+            registrations.put("edge1", registrations.of("edge1").withKeysRevoked());
+            await().atMost(Duration.ofSeconds(20)).until(() -> records.view().get().isRevoked(key));
+        }
+        var provisional = stored.getLast();
+
+        withController(
+                directories,
+                stored,
+                _ -> {},
+                _ -> {},
+                reconciler -> {
+                    await().atMost(Duration.ofSeconds(20))
+                            .until(() ->
+                                    reconciler.published().stream()
+                                            .anyMatch(IntentControllerTest::isRevocation));
+                    assertThat(reconciler.published())
+                            .filteredOn(IntentControllerTest::isRevocation)
+                            .singleElement()
+                            .satisfies(journaled -> {
+                                assertThat(journaled.slot()).isEqualTo(provisional.slot());
+                                assertThat(journaled.version())
+                                        .isGreaterThan(provisional.version());
+                                assertThat(journaled.version().epoch())
+                                        .as("the journal is not considered restored")
+                                        .isOne();
+                            });
                 });
     }
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.DirectoryCopier;
+import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.join.EnrollmentDirectoryBuilder;
 import io.selvedge.join.Invitation;
 import io.selvedge.join.InvitationJoin;
@@ -20,6 +21,7 @@ import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.pki.CertificateRequest;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -392,15 +394,22 @@ class InvitationJoinTest {
 
     /** New keys must not replace a revocation that has not been published yet. */
     @Test
-    void rejectsRejoinUntilRevocationIsPublished() throws IOException {
-        failures.set(1);
+    void rejoinWaitsUntilRevocationIsPublished() throws IOException {
+        var registrations = new RegistrationStore(enrollment.authority().registrations());
+        var stolen = Objects.requireNonNull(registrations.of("edge4").keys()).recordKey();
+        failures.set(2);
         assertThatThrownBy(() -> enrollment.revoke("edge4")).hasMessageContaining("try again");
 
-        assertThatThrownBy(() -> join(invite("edge4"), "again"))
-                .hasMessageContaining("is still pending", "selvedge revoke edge4");
+        assertThatThrownBy(() -> join(invite("edge4"), "again")).hasMessageContaining("try again");
+        assertThat(registrations.of("edge4").isRevocationPending()).isTrue();
 
-        assertThat(enrollment.revoke("edge4")).isNotNull();
         assertThat(join(invite("edge4"), "later").name()).isEqualTo("edge4");
+        assertThat(
+                        View.of(
+                                        SignedRecordFilters.decoded(published()),
+                                        enrollment.authority().root())
+                                .isRevoked(stolen))
+                .isTrue();
     }
 
     @Test

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.actors.publication;
+
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Payload.Revocation;
+import io.selvedge.model.RecordHeader;
+import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.model.Scope;
+import io.selvedge.model.Subject;
+import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.Signer;
+
+/**
+ * Signs a revocation without the journal. Nodes apply it like any other revocation. Its version is
+ * lower than any that an entity uses, so the Node entity's revocation later replaces it.
+ */
+public final class ProvisionalRevocation {
+    private static final RecordVersion VERSION = new RecordVersion(0, 0);
+
+    private ProvisionalRevocation() {}
+
+    /** Revokes the key in a node's grant. Every cloud node produces the same bytes. */
+    public static SignedRecord sign(Signer authority, Subject node, NodeGrant grant) {
+        var owner = new Revocation.RevokedKeyOwner(node, grant.name(), grant.fabricAddress());
+        var key =
+                new Subject(
+                        node.cluster(), RecordBatchBuilder.KEY_PREFIX + grant.recordKey().hex());
+        return authority.sign(
+                new RecordHeader(
+                        RecordType.REVOCATION,
+                        key,
+                        authority.key(),
+                        new Scope.Fabric(),
+                        VERSION,
+                        0),
+                Revocation.ofNode(grant.recordKey(), owner));
+    }
+
+    /** Returns whether a record is a provisional revocation. */
+    public static boolean matches(SignedRecord record) {
+        return record.header().type().equals(RecordType.REVOCATION)
+                && record.version().equals(VERSION);
+    }
+}
