@@ -12,6 +12,7 @@ import io.selvedge.model.Subject;
 import io.selvedge.replication.trust.View;
 import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -84,7 +85,10 @@ public final class DeniedTrafficExplainer {
         boolean alone = here.communities().isEmpty();
         var member = alone ? there : here;
         var joining = alone ? here : there;
-        var first = member.communities().isEmpty() ? "" : member.communities().first();
+        var first =
+                member.communities().stream()
+                        .min(Comparator.comparing(name -> !name.contains("=")))
+                        .orElse("");
         if (first.contains("=")) {
             return "put both nodes in the same Community: give %s the labels by which Community %s selects %s; 'selvedge describe community %2$s' on a cloud node shows them"
                     .formatted(joining.name(), NodeSelection.declaredName(first), member.name());

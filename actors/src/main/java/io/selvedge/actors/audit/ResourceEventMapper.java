@@ -6,11 +6,13 @@ import static io.selvedge.actors.audit.AuditEventMapper.summarize;
 import static io.selvedge.actors.audit.FabricEventMapper.texts;
 
 import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.MemberClusterProfile;
+import io.selvedge.model.NodeSelection;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.ServiceSpec;
 import org.jspecify.annotations.Nullable;
@@ -25,11 +27,15 @@ final class ResourceEventMapper {
         return switch (event) {
             case ResourceEvent.Declared(var version, Community community) -> {
                 var members = texts(community.members());
-                yield declared(
-                        version,
-                        "with %d members",
-                        members.size(),
-                        new AuditFact.CommunityDeclaration(members));
+                var mapped =
+                        declared(
+                                version,
+                                members.size() == 1 ? "with %d member" : "with %d members",
+                                members.size(),
+                                new AuditFact.CommunityDeclaration(members));
+                yield isSplitPart(entity)
+                        ? mapped.causedByIntent(version, "selected by the labels of the nodes")
+                        : mapped;
             }
             case ResourceEvent.Declared(var version, ServiceSpec spec) ->
                     declared(version, "with %d pods", spec.pods().size(), fact(spec));
@@ -42,10 +48,20 @@ final class ResourceEventMapper {
             case ResourceEvent.Declared(_, var other) ->
                     throw new IllegalArgumentException(
                             "record type " + other.type() + " has no entity");
-            case ResourceEvent.Removed(var version) -> removed(version);
+            case ResourceEvent.Removed(var version) ->
+                    isSplitPart(entity)
+                            ? removed(version)
+                                    .causedByIntent(
+                                            version, "no edge is selected with this label value")
+                            : removed(version);
             case ResourceEvent.Recovered(var record) -> AuditEventMapper.recovered(record);
             case ResourceEvent.Published(var record) -> AuditEventMapper.published(record);
         };
+    }
+
+    private static boolean isSplitPart(EntityId entity) {
+        return entity.kind() == EntityKind.COMMUNITY
+                && !NodeSelection.declaredName(entity.id()).equals(entity.id());
     }
 
     private static String translation(ClusterSetAdmission admission) {

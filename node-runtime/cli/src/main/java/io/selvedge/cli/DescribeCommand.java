@@ -193,6 +193,7 @@ final class DescribeCommand implements Callable<Integer> {
         boolean isFabric = object.kind().equals("Fabric");
         var cells = object.cells();
         problems.add(cells.getOrDefault("PROBLEM", ""));
+        lister.revocation(object).ifPresent(problems::add);
         var warning = object.selection().warning();
         if (!warning.isEmpty() && lister.readsKubernetes()) {
             problems.add("warning: " + warning);

@@ -106,6 +106,10 @@ final class InviteCommand implements Callable<Integer> {
             return printTokenJoinCommand(settings, enrollment);
         }
         invite(settings, enrollment);
+        spec.commandLine()
+                .getErr()
+                .println("waiting for the hosts to join; Ctrl-C leaves the invitations valid");
+        spec.commandLine().getErr().flush();
         boolean allJoined = true;
         var waiting = new TreeSet<>(names);
         while (!waiting.isEmpty()) {

@@ -8,6 +8,7 @@ import io.selvedge.api.StatusReply;
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.apply.ManifestObjectStatus;
 import io.selvedge.apply.ObjectKindNames;
+import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandFailure;
@@ -94,8 +95,26 @@ final class ObjectLister {
                 throw selector.notFound(all.stream().map(ListedObject::name).toList());
             }
             found.forEach(each -> selected.put(each.reference(), each));
+            found.forEach(each -> revocation(each).ifPresent(warnings::add));
         }
         return List.copyOf(selected.values());
+    }
+
+    /** Explains why a declared Node has no state, if its keys were revoked. */
+    Optional<String> revocation(ListedObject object) {
+        try {
+            return object.kind().equals("Node")
+                            && object.live() == null
+                            && new RegistrationStore(location.directories().registrations())
+                                    .of(object.name())
+                                    .isRevoked()
+                    ? Optional.of(
+                            "the keys of %s were revoked; run 'selvedge invite %1$s' to let a replacement host join"
+                                    .formatted(object.name()))
+                    : Optional.empty();
+        } catch (IOException unreadable) {
+            return Optional.ofNullable(unreadable.getMessage());
+        }
     }
 
     /** Returns all tunnels, or none if the node does not respond. */

@@ -120,7 +120,11 @@ public final class ManifestRollout {
         int nodes = affected.size();
         return new Outcome(
                 forecast.summary()
-                        + (nodes == 0 ? "" : "; applied on all %d affected nodes".formatted(nodes)),
+                        + (nodes == 0
+                                ? ""
+                                : nodes == 1
+                                        ? "; applied on the affected node"
+                                        : "; applied on all %d affected nodes".formatted(nodes)),
                 problems);
     }
 

@@ -91,7 +91,7 @@ public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordPublicKey>
     }
 
     /** Returns whether the node has revoked keys and no valid keys. */
-    boolean isRevoked() {
+    public boolean isRevoked() {
         return validKeys() == null && !revoked.isEmpty();
     }
 

@@ -54,7 +54,7 @@ record HealthEvaluator(
             new Fault(
                     FailureStage.RELAYED,
                     PathDiagnoser.RELAYED,
-                    "run selvedge doctor on a cloud node or on the peer to find the cause");
+                    "allow UDP ports 500 and 4500 between the two nodes, and give them the same site label only if they share a LAN");
 
     private static final Fault NO_PROBES =
             new Fault(

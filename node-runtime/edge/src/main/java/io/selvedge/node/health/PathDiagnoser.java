@@ -57,8 +57,7 @@ final class PathDiagnoser {
     /** Matches the line number of each failed command in the error output of {@code ip -batch}. */
     private static final Pattern FAILED_COMMAND = Pattern.compile("Command failed -:(\\d+)");
 
-    static final String RELAYED =
-            "traffic uses the relay because the planned direct path is not established";
+    static final String RELAYED = "the planned direct path is not established";
 
     private static final String NO_REPLY = "packets leave through the tunnel but no reply arrives";
     private static final String ASK_PEER = "run selvedge doctor on a cloud node or on the peer";
