@@ -194,7 +194,12 @@ public final class NodeCore {
             case NodeInput.PeerFellBackToRelay(var peer) ->
                     effects.add(new NodeEffect.RecheckPath(peer));
             case NodeInput.AuthorityRecordsPublished(var records) -> {
-                records.forEach(record -> published.put(record.slot(), record));
+                records.forEach(record ->
+                        published.merge(
+                                record.slot(),
+                                record,
+                                (old, now) ->
+                                        old.version().compareTo(now.version()) > 0 ? old : now));
                 effects.add(new NodeEffect.PublishAuthorityRecords(records));
             }
             case NodeInput.ReportsDelivered(var lossless) -> report(reporter.delivered(lossless));

@@ -149,6 +149,7 @@ class EnrollmentIT {
         assertThat(cloud("get", "enrollments"))
                 .containsPattern("edge3 +revoked")
                 .containsPattern("edge4 +declared");
+        assertThat(cloud("describe", "node", "edge3")).contains("the keys of edge3 were revoked");
     }
 
     private ForkedSelvedge invite(String... arguments) throws IOException {

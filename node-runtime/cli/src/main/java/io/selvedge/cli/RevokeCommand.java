@@ -2,7 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.actors.publication.ProvisionalRevocation;
 import io.selvedge.cli.kube.ConfirmationPrompt;
+import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
@@ -10,8 +12,10 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.NodeInventory;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Role;
+import io.selvedge.node.RevocationReceiver;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
@@ -21,6 +25,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -60,7 +65,8 @@ final class RevokeCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         var enrollment = node.enrollment();
-        var target = findNode(enrollment, node.runningAuthority().storedRecords());
+        var records = node.runningAuthority().storedRecords();
+        var target = findNode(enrollment, records);
         var name = target.name();
         if (name.equals(node.settings().name())) {
             throw new CommandException(
@@ -76,7 +82,8 @@ final class RevokeCommand implements Callable<Integer> {
                     "would permanently revoke the keys and invitations of " + name);
         }
         prompt.confirm("permanently revoke the keys of " + name);
-        var key = enrollment.revoke(name);
+        var key =
+                enrollment.revoke(name, revoked -> publishNow(enrollment, records, name, revoked));
         if (key == null) {
             CommandResultPrinter.print(
                     spec.commandLine().getOut(),
@@ -99,6 +106,47 @@ final class RevokeCommand implements Callable<Integer> {
         prompt.confirm("permanently revoke the keys of %s in %s".formatted(nameOrKey, cluster));
     }
 
+    /**
+     * Passes a revocation to the local node, because the authority may be starting, or busy for
+     * minutes.
+     */
+    private void publishNow(
+            NodeEnrollment enrollment,
+            List<SignedRecord> records,
+            String name,
+            RecordPublicKey key) {
+        try {
+            for (var record : records) {
+                var grant = grantIn(record);
+                if (grant != null && grant.name().equals(name) && grant.recordKey().equals(key)) {
+                    var revocation =
+                            ProvisionalRevocation.sign(
+                                    enrollment.authority().signer(),
+                                    record.header().subject(),
+                                    grant);
+                    var _ =
+                            NodeSocketClient.line(
+                                    node.settings().socket(),
+                                    RevocationReceiver.request(revocation));
+                }
+            }
+        } catch (IOException | CommandException failed) {
+            spec.commandLine()
+                    .getErr()
+                    .println(
+                            "warning: the revocation must wait for the authority: "
+                                    + failed.getMessage());
+        }
+    }
+
+    private static @Nullable NodeGrant grantIn(SignedRecord record) {
+        return record.header().type().equals(RecordType.NODE_GRANT)
+                        && record.decode().map(DecodedRecord::payload).orElse(null)
+                                instanceof NodeGrant grant
+                ? grant
+                : null;
+    }
+
     private record Target(String name, Set<Role> roles) {}
 
     /**
@@ -108,10 +156,8 @@ final class RevokeCommand implements Callable<Integer> {
     private Target findNode(NodeEnrollment enrollment, List<SignedRecord> records)
             throws IOException {
         for (var record : records) {
-            if (record.header().type().equals(RecordType.NODE_GRANT)
-                    && record.decode().map(DecodedRecord::payload).orElse(null)
-                            instanceof NodeGrant grant
-                    && grant.name().equals(nameOrKey)) {
+            var grant = grantIn(record);
+            if (grant != null && grant.name().equals(nameOrKey)) {
                 return new Target(grant.name(), grant.roles());
             }
         }

@@ -160,7 +160,7 @@ final class IntentController implements AutoCloseable {
      * Starts a controller.
      *
      * @param records reads the view and the records of the local node agent
-     * @param publish passes records that no entity publishes to the node agent; must not block
+     * @param publish passes the stored records of other clusters to the node agent; must not block
      * @param status the Kubernetes status writer, which is closed with the controller; null if the
      *     desired state does not come from Kubernetes
      * @param listener is notified whenever the progress changes; must not block
@@ -177,12 +177,8 @@ final class IntentController implements AutoCloseable {
         var controller =
                 new IntentController(
                         directories, cores, entities, records, publish, status, objects, listener);
-        var revocations =
-                new RevocationPublisher(
-                        cores.signer(), controller.registrations, records.view(), publish);
         controller.watchers.add(
                 controller.registrations.watch(reading -> {
-                    revocations.publishFor(reading.revoked());
                     controller.keys = reading;
                     controller.wakeUps.release();
                 }));

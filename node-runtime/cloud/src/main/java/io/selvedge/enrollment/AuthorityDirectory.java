@@ -231,7 +231,7 @@ public record AuthorityDirectory(Path path) {
         return secret(AuthorityDirectories.KEY_FILE);
     }
 
-    RecordSigner signer() throws IOException {
+    public RecordSigner signer() throws IOException {
         return RecordSigningKeyFile.read(
                 path.resolve(AuthorityDirectories.KEY_FILE), MISSING_FILE_HINT);
     }

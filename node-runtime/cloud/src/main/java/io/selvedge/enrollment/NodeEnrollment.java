@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -212,6 +213,17 @@ public record NodeEnrollment(
      * @return the revoked record key, or null if the node had no keys
      */
     public @Nullable RecordPublicKey revoke(String node) throws IOException {
+        return revoke(node, _ -> {});
+    }
+
+    /**
+     * Revokes the keys of a node like {@link #revoke(String)}.
+     *
+     * @param onRegistered receives the key as soon as the registration marks it as revoked, and may
+     *     publish a {@link ProvisionalRevocation}
+     */
+    public @Nullable RecordPublicKey revoke(String node, Consumer<RecordPublicKey> onRegistered)
+            throws IOException {
         var registrations = new RegistrationStore(authority.registrations());
 
         NodeKeys keys;
@@ -226,6 +238,7 @@ public record NodeEnrollment(
             registrations.put(node, revoked);
         }
         var key = keys.recordKey();
+        onRegistered.accept(key);
         long deadline = System.nanoTime() + JOURNAL_WAIT.toNanos();
         var published =
                 grantIssuer.await(

@@ -14,6 +14,7 @@ import io.selvedge.actors.behavior.LocalEntityClient;
 import io.selvedge.actors.persistence.CloudNodeCountCheck;
 import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.actors.publication.ProvisionalRevocation;
 import io.selvedge.authority.OfflineAuthorityRunner.Result.Enrolled;
 import io.selvedge.authority.clusterset.LocalClusterProfileBuilder;
 import io.selvedge.authority.files.AuthorityDirectories;
@@ -55,7 +56,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -151,36 +151,19 @@ class IntentControllerTest {
     }
 
     @Test
-    void revokesWithoutTheEntitiesAndJournalsTheRevocationLater() throws Exception {
+    void journalsARevocationThatIsAlreadyInEffect() throws Exception {
+        var signer = RecordSigningKeyFile.read(directories.key());
+        var view = View.of(SignedRecordFilters.decoded(enrolled.published()), signer.key());
         var registrations = new RegistrationStore(directories.registrations());
         var key = Objects.requireNonNull(registrations.of("edge1").keys()).recordKey();
-        var cores = new EntityFactory("beijing", RecordSigningKeyFile.read(directories.key()));
-        var stored = new CopyOnWriteArrayList<>(enrolled.published());
-        var records =
-                new ClusterSetRecordLookup(
-                        () -> View.of(SignedRecordFilters.decoded(stored), cores.signer().key()),
-                        _ -> new CompletableFuture<>());
-        // The lookup never completes, so no command reaches an entity.
-        try (var journal =
-                        Journal.open(
-                                journal(directories),
-                                new CloudNodeCountCheck(
-                                        "beijing", "cloud1", new TreeSet<>(List.of("cloud1"))));
-                var entities = new LocalEntityClient(journal, cores);
-                var _ =
-                        IntentController.start(
-                                directories,
-                                cores,
-                                entities,
-                                records,
-                                stored::addAll,
-                                null,
-                                ObjectListener.NONE,
-                                _ -> {})) {
-            registrations.put("edge1", registrations.of("edge1").withKeysRevoked());
-            await().atMost(Duration.ofSeconds(20)).until(() -> records.view().get().isRevoked(key));
-        }
-        var provisional = stored.getLast();
+        var node = Objects.requireNonNull(view.writerOf(key));
+        var provisional =
+                ProvisionalRevocation.sign(
+                        signer, node, Objects.requireNonNull(view.grant(node)).payload());
+        assertThat(view.with(provisional).grant(node)).isNull();
+        var stored = new ArrayList<>(enrolled.published());
+        stored.add(provisional);
+        registrations.put("edge1", registrations.of("edge1").withKeysRevoked());
 
         withController(
                 directories,

@@ -268,10 +268,24 @@ public final class Node implements LivenessCheck, AutoCloseable {
         if (settings.all().getInt("metrics.cloud-port") != 0) {
             http.listenForCloudPods(NodeSettings.port(settings.all(), "metrics.cloud-port"));
         }
+        var revocations =
+                new RevocationReceiver(
+                        () -> {
+                            var state = statusRegistry.viewAndPlan();
+                            return state == null ? null : state.view();
+                        },
+                        record ->
+                                agent.tell(
+                                        new NodeGuardian.InputReceived(
+                                                new NodeInput.AuthorityRecordsPublished(
+                                                        List.of(record)))));
         var status =
                 LineServer.open(
                         settings.socket(),
-                        LineServer.Handler.of(line -> answer(line, nodeStatus, http, cluster)));
+                        LineServer.Handler.of(line ->
+                                line.startsWith(RevocationReceiver.PREFIX)
+                                        ? revocations.answer(line)
+                                        : answer(line, nodeStatus, http, cluster)));
         var files = watchFiles(settings, agent);
         var joinRelay = relayJoins(settings, statusRegistry);
         return new Node(

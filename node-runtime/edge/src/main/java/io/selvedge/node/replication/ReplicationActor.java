@@ -103,7 +103,13 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
      * A gossip datagram received from a fabric address, with its arrival time according to {@link
      * MonotonicClock#nowMillis}.
      */
-    record DatagramReceived(IpAddress from, Bytes datagram, long at) implements Command {}
+    private record DatagramReceived(IpAddress from, Bytes datagram, long at) {}
+
+    /**
+     * Signals that a queue of gossip datagrams is not empty. The actor's other messages overtake
+     * them.
+     */
+    private record DatagramsQueued(FairQueue<String, DatagramReceived> queue) implements Command {}
 
     /** A gossip datagram that arrived at this connector's control address. */
     private record RemoteClusterDatagramReceived(IpAddress from, Bytes datagram) {}
@@ -341,7 +347,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     @Override
     public Receive<Command> createReceive() {
         return newReceiveBuilder()
-                .onMessage(DatagramReceived.class, this::onDatagram)
+                .onMessage(DatagramsQueued.class, queued -> onDatagram(queued.queue().take()))
                 .onMessage(AnnouncementReceived.class, this::onAnnouncement)
                 .onMessage(GossipTick.class, _ -> onTick())
                 .onMessage(DebounceElapsed.class, _ -> publishView(replica.viewForPlanning()))
@@ -390,6 +396,10 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
             var actor = getContext().getSelf();
             // Rate-limit on the socket's thread, so that a flood does not even wake this actor.
             var rates = new KeyedLimiter<IpAddress>(GossipSettings.DEFAULT.receiveRate());
+            // All senders share one key, so that datagrams stay in the order of their arrival.
+            var queue =
+                    new FairQueue<String, DatagramReceived>(
+                            each -> actor.tell(new DatagramsQueued(each)));
             socket =
                     GossipSocket.open(
                             assigned.address(),
@@ -402,7 +412,8 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                                         || !rates.tryTake(from, cost, now)) {
                                     datagrams.shed();
                                 } else if (datagrams.tryAcquire(from, datagram.size())) {
-                                    actor.tell(
+                                    queue.add(
+                                            "",
                                             new DatagramReceived(
                                                     from, datagram, MonotonicClock.nowMillis()));
                                 }
