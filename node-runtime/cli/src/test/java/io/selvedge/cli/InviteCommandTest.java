@@ -213,7 +213,7 @@ class InviteCommandTest {
             throws InterruptedException {
         while (!invite.isDone()) {
             var found = TOKEN.matcher(output.toString());
-            if (found.find() && output.toString().endsWith("\n\n")) {
+            if (found.find() && output.toString().contains("waiting for the hosts to join")) {
                 return found.group();
             }
             Thread.sleep(Duration.ofMillis(20));
