@@ -45,7 +45,8 @@ import org.jspecify.annotations.Nullable;
 public record NodeEnrollment(
         AuthorityDirectory authority, Path manifests, GrantAwaiter grantIssuer) {
     /**
-     * How long {@link #revoke} waits for the journal, although the revocation is already in effect.
+     * The time for which {@link #revoke} waits for the journal, although the revocation is already
+     * in effect.
      */
     private static final Duration JOURNAL_WAIT = Duration.ofSeconds(5);
 

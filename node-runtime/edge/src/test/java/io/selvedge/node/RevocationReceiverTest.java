@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 class RevocationReceiverTest {
     private final RecordSigner root = TestKeys.signer(1);
-    private final RecordSigner stranger = TestKeys.signer(2);
+    private final RecordSigner outsider = TestKeys.signer(2);
     private final List<SignedRecord> published = new ArrayList<>();
     private final RevocationReceiver receiver =
             new RevocationReceiver(() -> View.of(List.of(), root.key()), published::add);
@@ -35,7 +35,7 @@ class RevocationReceiverTest {
 
     @Test
     void rejectsUntrustedKeysWrongSignaturesAndMalformedLines() {
-        var untrusted = revocationBy(stranger);
+        var untrusted = revocationBy(outsider);
         var trusted = revocationBy(root);
         var forged = new SignedRecord(trusted.header(), trusted.body(), untrusted.signature());
         assertThat(receiver.answer(RevocationReceiver.request(untrusted)))
@@ -46,7 +46,7 @@ class RevocationReceiverTest {
     }
 
     private SignedRecord revocationBy(RecordSigner signer) {
-        var subject = new Subject("shops", "key:" + stranger.key().hex());
+        var subject = new Subject("shops", "key:" + outsider.key().hex());
         return signer.sign(
                 new RecordHeader(
                         RecordType.REVOCATION,
@@ -55,6 +55,6 @@ class RevocationReceiverTest {
                         new Scope.Fabric(),
                         new RecordVersion(0, 0),
                         0),
-                new Revocation(stranger.key(), "stolen"));
+                new Revocation(outsider.key(), "stolen"));
     }
 }
