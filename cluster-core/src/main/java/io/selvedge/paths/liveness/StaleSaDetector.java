@@ -52,6 +52,12 @@ public final class StaleSaDetector {
     static final int REQUIRED_REPLIES_CONNECTING = 8;
 
     /**
+     * The age from which a first attempt to connect needs only {@link #REQUIRED_REPLIES}. It has
+     * outlasted an outage, and may use an address that the node no longer has.
+     */
+    static final long OLD_ATTEMPT_MILLIS = 10_000;
+
+    /**
      * The time that an overloaded connector with IKE workers may need to install the route for a
      * new SA. Until then the connector sends its replies through another daemon, so missing inbound
      * packets do not show that the SA is stale.
@@ -174,7 +180,7 @@ public final class StaleSaDetector {
         }
         replies -= snapshot.firstReplyCount() - 1;
         if (connecting
-                ? isStuck(peer, key, replies)
+                ? isStuck(peer, key, replies, now - snapshot.since())
                 : replies >= REQUIRED_REPLIES
                         && out - snapshot.outAtFirstReply()
                                 >= UNANSWERED_WHILE_PROBING - 1 + path.attempts()
@@ -183,10 +189,13 @@ public final class StaleSaDetector {
         }
     }
 
-    private boolean isStuck(PeerPlan peer, SaKey key, long replies) {
+    private boolean isStuck(PeerPlan peer, SaKey key, long replies, long ageMillis) {
         var earlier = staleAttempts.computeIfAbsent(peer.address(), _ -> new HashSet<>());
-        boolean stuck =
-                earlier.contains(key) || replies >= REQUIRED_REPLIES_CONNECTING << earlier.size();
+        int required =
+                earlier.isEmpty() && ageMillis >= OLD_ATTEMPT_MILLIS
+                        ? REQUIRED_REPLIES
+                        : REQUIRED_REPLIES_CONNECTING << earlier.size();
+        boolean stuck = earlier.contains(key) || replies >= required;
         if (stuck && earlier.size() < 3) {
             earlier.add(key);
         }

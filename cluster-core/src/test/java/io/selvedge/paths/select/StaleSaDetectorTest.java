@@ -128,6 +128,19 @@ class StaleSaDetectorTest {
     }
 
     @Test
+    void restartsHandshakeSoonAfterAnOutage() {
+        keepsPendingHandshakeWhileIkeProbesFail();
+        var deletions = new ArrayList<PathAction>();
+        for (int second = 0; second < 3; second++) {
+            assertThat(deletions).isEmpty();
+            logic.onIkeProbeReply(ENDPOINT, 0);
+            now += 1_000;
+            deletions.addAll(step(tunnel(IkeSa.State.CONNECTING, 0)).actions());
+        }
+        assertThat(deletions).singleElement().isInstanceOf(Terminate.class);
+    }
+
+    @Test
     void keepsPendingHandshakeWhileIkeProbesFail() {
         for (int second = 0; second < 60; second++) {
             now += 1_000;
