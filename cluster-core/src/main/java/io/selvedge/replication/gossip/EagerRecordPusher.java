@@ -3,6 +3,7 @@
 package io.selvedge.replication.gossip;
 
 import io.selvedge.model.RecordType;
+import io.selvedge.model.Scope;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.replication.index.IndexEntry;
@@ -10,12 +11,26 @@ import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.index.RecordSlotEntries;
 import io.selvedge.replication.index.ScopeIndex;
 import io.selvedge.replication.record.SignedRecord;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /** Forwards each new record immediately to a few neighbours, which forward it in turn. */
 final class EagerRecordPusher {
+    /**
+     * The time for which a revocation is also pushed to new neighbours. It exceeds the recovery of
+     * a large fabric.
+     */
+    private static final Duration RECENT = Duration.ofMinutes(10);
+
+    private static final int MAX_RECENT = 16;
+
+    private record Revocation(Scope scope, RecordSlotEntries entry, Instant storedAt) {}
+
+    private final Deque<Revocation> recent = new ArrayDeque<>();
     private final TokenBucket services = new TokenBucket(FloodLimits.SERVICE_PUSH, Instant.EPOCH);
     private final TokenBucket policies = new TokenBucket(FloodLimits.SERVICE_PUSH, Instant.EPOCH);
     private final IndexedRecordSet records;
@@ -52,6 +67,23 @@ final class EagerRecordPusher {
         var entry = RecordSlotEntries.of(IndexEntry.of(record));
         effects.targets(index.scope(), urgent, () -> targets(index, urgent, from, effects))
                 .forEach(target -> neighbourhood.offer(target, index, entry));
+        if (urgent && replicated.all()) {
+            recent.addLast(new Revocation(index.scope(), entry, effects.now));
+            if (recent.size() > MAX_RECENT) {
+                recent.removeFirst();
+            }
+        }
+    }
+
+    /** Queues the recent revocations for a neighbour that has just become reachable. */
+    void forwardRevocations(GossipNeighbour added, GossipEffects effects) {
+        recent.removeIf(each -> each.storedAt().plus(RECENT).isBefore(effects.now));
+        for (var each : recent) {
+            var index = records.index(each.scope());
+            if (index != null) {
+                neighbourhood.offer(added, index, each.entry());
+            }
+        }
     }
 
     private Collection<GossipNeighbour> targets(
@@ -61,7 +93,11 @@ final class EagerRecordPusher {
             GossipEffects effects) {
         var subscribers =
                 neighbourhood.all().stream()
-                        .filter(each -> each != from && neighbourhood.mayReceive(each, index))
+                        .filter(each ->
+                                each != from
+                                        && (urgent
+                                                ? neighbourhood.mayPush(each, index)
+                                                : neighbourhood.mayReceive(each, index)))
                         .filter(each -> urgent || !neighbourhood.isEcho(from, each, effects.now))
                         .toList();
         var chosen =

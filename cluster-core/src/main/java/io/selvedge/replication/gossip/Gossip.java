@@ -271,7 +271,10 @@ public final class Gossip {
             case NeighboursChanged changed ->
                     neighbourhood
                             .update(changed, effects)
-                            .forEach(added -> antiEntropy.sendSummary(added, effects));
+                            .forEach(added -> {
+                                eagerPush.forwardRevocations(added, effects);
+                                antiEntropy.sendSummary(added, effects);
+                            });
             case SubscriptionsChanged(var subscriptions) -> subscribe(subscriptions, effects);
             case QuotasChanged(var newQuotas) -> {
                 quotas.update(newQuotas);

@@ -4,6 +4,7 @@ package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.Throttle;
@@ -309,6 +310,16 @@ final class GossipNeighbours {
     }
 
     /**
+     * Returns whether records of the scope may be pushed to the neighbour. Every node replicates
+     * the fabric's scope, so revocations need not wait until a busy connector has processed the
+     * neighbour's announcement.
+     */
+    boolean mayPush(GossipNeighbour neighbour, ScopeIndex index) {
+        return (index.scope() instanceof Scope.Fabric && acl(neighbour).covers(index.scope()))
+                || mayReceive(neighbour, index);
+    }
+
+    /**
      * Schedules these neighbours to be polled soon, because the records pushed to them may have
      * been lost.
      */
@@ -499,7 +510,7 @@ final class GossipNeighbours {
 
     private List<SignedRecord> recordsToPush(GossipNeighbour to, PushQueue.QueuedRecord slot) {
         var index = records.index(slot.scope());
-        return index == null || !mayReceive(to, index)
+        return index == null || !mayPush(to, index)
                 ? List.of()
                 : records.records(slot.scope(), slot.slotHash());
     }

@@ -90,6 +90,27 @@ class GossipTargetSelectorTest {
         assertThat(sites(fromCloudNode)).hasSize(SITES + 1).containsEntry("s3", 4L);
     }
 
+    @Property(tries = 5)
+    void cloudNodePushesRevocationBeforeNeighboursHaveAnnouncedTheirScopes(@ForAll long seed) {
+        var cloudNode = new TestGossip(ScopeSubscriptions.ALL, SETTINGS, seed);
+        var edge = new NeighbourInfo("s1", GossipRateLimitTier.EDGE);
+        var revocation = TestGossip.record(0, "x", 1, RecordType.REVOCATION, 50);
+        cloudNode.addNeighbour(1, edge);
+
+        assertThat(
+                        TestGossip.receiversOf(
+                                revocation,
+                                cloudNode.on(new Gossip.RecordsPublished(List.of(revocation)))))
+                .containsExactly(TestGossip.peer(1));
+        assertThat(TestGossip.receiversOf(revocation, cloudNode.addNeighbour(2, edge)))
+                .containsExactly(TestGossip.peer(2));
+
+        for (int tick = 0; tick < 1_300; tick++) {
+            cloudNode.tick();
+        }
+        assertThat(TestGossip.receiversOf(revocation, cloudNode.addNeighbour(3, edge))).isEmpty();
+    }
+
     @Property(tries = 50)
     void cloudNodePushesToTwoPerSiteAndAllCloudNodes(@ForAll long seed) {
         var cloudNode = withNeighbours(ScopeSubscriptions.ALL, seed);
