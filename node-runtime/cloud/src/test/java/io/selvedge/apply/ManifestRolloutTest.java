@@ -202,8 +202,7 @@ class ManifestRolloutTest {
         assertThatThrownBy(() -> rollout(1).apply(again)).hasMessageContaining("pending: edge1");
 
         checks.add(all("healthy"));
-        assertThat(rollout(10).apply(again).message())
-                .matches("(?s).*applied on all \\d+ affected nodes");
+        assertThat(rollout(10).apply(again).message()).endsWith("applied on the affected node");
         assertThat(rollout(10).apply(again).message()).doesNotContain("affected");
     }
 
