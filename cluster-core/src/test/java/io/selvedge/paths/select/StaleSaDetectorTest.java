@@ -129,7 +129,7 @@ class StaleSaDetectorTest {
 
     @Test
     void restartsHandshakeSoonAfterAnOutage() {
-        keepsPendingHandshakeWhileIkeProbesFail();
+        assertHandshakeOutlastsOutage();
         var deletions = new ArrayList<PathAction>();
         for (int second = 0; second < 3; second++) {
             assertThat(deletions).isEmpty();
@@ -142,6 +142,10 @@ class StaleSaDetectorTest {
 
     @Test
     void keepsPendingHandshakeWhileIkeProbesFail() {
+        assertHandshakeOutlastsOutage();
+    }
+
+    private void assertHandshakeOutlastsOutage() {
         for (int second = 0; second < 60; second++) {
             now += 1_000;
             assertThat(step(tunnel(IkeSa.State.CONNECTING, 0)).actions()).isEmpty();
