@@ -32,7 +32,10 @@ public record Intent(
         SortedMap<String, Map<String, String>> nodeLabels) {
 
     /** The label that marks a node as expected to be offline if its value is {@code true}. */
-    public static final String EXPECTED_OFFLINE_LABEL = "selvedge.io/expected-offline";
+    private static final String EXPECTED_OFFLINE_LABEL = "selvedge.io/expected-offline";
+
+    /** The label that marks a node as a spare if its value is {@code true}. */
+    public static final String SPARE_LABEL = "selvedge.io/spare";
 
     public Intent {
         nodeLabels = PersistentSortedMap.copyOf(nodeLabels);
@@ -55,6 +58,17 @@ public record Intent(
     /** Returns the labels of a node, or none if the node is not declared. */
     public Map<String, String> labels(String node) {
         return nodeLabels.getOrDefault(node, Map.of());
+    }
+
+    /** Returns whether a node is a spare, or is labelled as expected to be offline. */
+    public boolean isExpectedOffline(String node) {
+        return isExpectedOffline(labels(node));
+    }
+
+    /** Returns whether the labels of a node make its outages normal. */
+    public static boolean isExpectedOffline(Map<String, String> labels) {
+        return "true".equals(labels.get(EXPECTED_OFFLINE_LABEL))
+                || "true".equals(labels.get(SPARE_LABEL));
     }
 
     /** Returns this intent with the given Communities and cluster set. */

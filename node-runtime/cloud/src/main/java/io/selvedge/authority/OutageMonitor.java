@@ -88,11 +88,7 @@ record OutageMonitor(
         outages.recorded().values().forEach(since::putAll);
         Set<String> expected =
                 desired.nodes().keySet().stream()
-                        .filter(node ->
-                                "true"
-                                        .equals(
-                                                desired.labels(node)
-                                                        .get(Intent.EXPECTED_OFFLINE_LABEL)))
+                        .filter(desired::isExpectedOffline)
                         .collect(Collectors.toSet());
         listener.accept(new OfflineEdges(since, expected));
         var changes = outages.changes(connectors.keySet(), lost, now);

@@ -291,10 +291,7 @@ final class ConsoleSnapshot {
                     partition,
                     state == NodeState.OFFLINE
                             && intent != null
-                            && "true"
-                                    .equals(
-                                            intent.labels(node.name())
-                                                    .get(Intent.EXPECTED_OFFLINE_LABEL)),
+                            && intent.isExpectedOffline(node.name()),
                     contact.statistics().get(node.name()));
         }
     }

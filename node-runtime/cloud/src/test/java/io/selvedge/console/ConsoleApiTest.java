@@ -39,6 +39,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ConsoleApiTest {
     @TempDir private Path directory;
@@ -187,9 +189,10 @@ class ConsoleApiTest {
                 .isEqualTo("direct");
     }
 
-    @Test
-    void listsNoProblemForNodeThatIsExpectedToBeOffline() throws Exception {
-        var expected = Map.of("selvedge.io/expected-offline", "true");
+    @ParameterizedTest
+    @ValueSource(strings = {"expected-offline", "spare"})
+    void listsNoProblemForNodeThatIsExpectedToBeOffline(String label) throws Exception {
+        var expected = Map.of("selvedge.io/" + label, "true");
         console.declare(Map.of("edge1", expected, "edge3", expected), PolicyIntent.EMPTY);
         console.report(0, 3, TunnelStage.LOST, 10);
 
@@ -197,7 +200,7 @@ class ConsoleApiTest {
 
         assertThat(overview.path("problems")).isEmpty();
         assertThat(texts(overview, "sites", "expectedOffline")).containsExactly("0", "0", "1");
-        assertThat(texts(get("nodes?q=expected-offline%3Dtrue"), "nodes", "state"))
+        assertThat(texts(get("nodes?q=" + label + "%3Dtrue"), "nodes", "state"))
                 .containsExactly("healthy", "offline");
     }
 

@@ -297,7 +297,7 @@ public final class AgentRollingUpdate {
 
     /** Stops watching an updated node that is offline and has the label that permits it. */
     private boolean hasLeftAsExpected(String name) {
-        return "true".equals(node(name).labels().get(Intent.EXPECTED_OFFLINE_LABEL))
+        return Intent.isExpectedOffline(node(name).labels())
                 && (isAt(name, Stage.HEALTHY) || isAt(name, Stage.RELAPSED))
                 && !node(name).kubeletReachable()
                 && updates.remove(name) != null;
