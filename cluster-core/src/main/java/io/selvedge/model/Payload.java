@@ -4,7 +4,6 @@ package io.selvedge.model;
 
 import java.util.Collection;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -96,8 +95,6 @@ public sealed interface Payload
      * @param backbone nodes in other sites to which this node maintains a control-only tunnel, so
      *     that sites without a common Community still exchange records; their grants list this node
      *     too
-     * @param possession the proof that the owner of both keys allows the writer to grant them;
-     *     empty if there is no proof
      * @param publicPort the UDP port on the public addresses that is forwarded to the node's port
      *     4500; 0 for the standard IKE ports
      */
@@ -114,11 +111,9 @@ public sealed interface Payload
             SortedSet<Subject> backbone,
             RecordPublicKey recordKey,
             IkeKey ikeKey,
-            Bytes possession,
             CloudToEdgeAccess access,
             int publicPort)
             implements Payload {
-        public static final int POSSESSION_SIZE_MAX = 256;
 
         public NodeGrant {
             roles = sorted(roles);
@@ -303,21 +298,17 @@ public sealed interface Payload
      * is in effect at a time. It contains at most {@value #MAX_AUTHORITIES} distinct authorities,
      * sorted by key.
      */
-    record TrustBundle(List<Authority> authorities) implements Payload {
+    record TrustBundle(List<RecordPublicKey> authorities) implements Payload {
         public static final int MAX_AUTHORITIES = 64;
 
-        /** An authority's signing key and the constraints on what it may publish. */
-        public record Authority(RecordPublicKey key, AuthorityConstraints limits) {}
-
         public TrustBundle {
-            authorities =
-                    authorities.stream().sorted(Comparator.comparing(Authority::key)).toList();
+            authorities = authorities.stream().sorted().toList();
             if (authorities.size() > MAX_AUTHORITIES) {
                 throw new IllegalArgumentException(
                         "a trust bundle can list at most %d authorities, got %d"
                                 .formatted(MAX_AUTHORITIES, authorities.size()));
             }
-            if (authorities.stream().map(Authority::key).distinct().count() < authorities.size()) {
+            if (authorities.stream().distinct().count() < authorities.size()) {
                 throw new IllegalArgumentException(
                         "a trust bundle must not list the same authority twice");
             }

@@ -159,7 +159,6 @@ public final class IncrementalPlanner {
                         payload.backbone(),
                         payload.recordKey(),
                         payload.ikeKey(),
-                        payload.possession(),
                         payload.access(),
                         payload.publicPort()),
                 trusted.record());

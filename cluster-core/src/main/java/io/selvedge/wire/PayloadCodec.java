@@ -276,7 +276,6 @@ final class PayloadCodec {
                 .addAllBackbone(grant.backbone().stream().map(Subject::toString).toList())
                 .setRecordKey(ProtobufFieldConverter.string(grant.recordKey().bytes()))
                 .setIkeKey(ProtobufFieldConverter.string(grant.ikeKey().spki()))
-                .setPossession(ProtobufFieldConverter.string(grant.possession()))
                 .setPublicPort(grant.publicPort())
                 .setCloudDenied(grant.access().denied())
                 .addAllNodeAddresses(
@@ -306,7 +305,6 @@ final class PayloadCodec {
                 ProtobufFieldConverter.checked(
                         "grant.ike_key",
                         () -> new IkeKey(ProtobufFieldConverter.bytes(proto.getIkeKey()))),
-                possession(proto),
                 new CloudToEdgeAccess(
                         proto.getCloudDenied(),
                         ProtobufFieldConverter.set(
@@ -315,15 +313,6 @@ final class PayloadCodec {
                                 ProtobufFieldConverter::address)),
                 ProtobufFieldConverter.number(
                         "grant.public_port", proto.getPublicPort(), 0, 65_535));
-    }
-
-    private static Bytes possession(NodeGrantProto proto) throws MalformedRecordException {
-        ProtobufFieldConverter.number(
-                "grant.possession",
-                proto.getPossession().size(),
-                0,
-                Payload.NodeGrant.POSSESSION_SIZE_MAX);
-        return ProtobufFieldConverter.bytes(proto.getPossession());
     }
 
     /**

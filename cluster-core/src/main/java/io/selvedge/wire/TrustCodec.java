@@ -3,17 +3,13 @@
 package io.selvedge.wire;
 
 import com.google.protobuf.ByteString;
-import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
-import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.wire.proto.AuthorityProto;
 import io.selvedge.wire.proto.RevocationProto;
 import io.selvedge.wire.proto.RosterProto;
-import io.selvedge.wire.proto.SitesProto;
 import io.selvedge.wire.proto.TrustBundleProto;
-import io.selvedge.wire.proto.UnconstrainedProto;
 
 /** Encodes and decodes the record payloads for trust bundles, revocations and rosters. */
 final class TrustCodec {
@@ -64,53 +60,15 @@ final class TrustCodec {
                 "trust.authorities", () -> new Payload.TrustBundle(authorities));
     }
 
-    private static AuthorityProto authority(Authority authority) {
-        var proto =
-                AuthorityProto.newBuilder()
-                        .setKey(ProtobufFieldConverter.string(authority.key().bytes()));
-        switch (authority.limits()) {
-            case AuthorityConstraints.Unconstrained() ->
-                    proto.setUnconstrained(UnconstrainedProto.getDefaultInstance());
-            case AuthorityConstraints.LimitedToSites(var sites, var podCidrs, var fabricCidr) ->
-                    proto.setOfSites(
-                            SitesProto.newBuilder()
-                                    .addAllSites(sites)
-                                    .addAllPodCidrs(ProtobufFieldConverter.cidrs(podCidrs))
-                                    .setFabricCidr(ProtobufFieldConverter.cidr(fabricCidr)));
-        }
-        return proto.build();
+    private static AuthorityProto authority(RecordPublicKey key) {
+        return AuthorityProto.newBuilder()
+                .setKey(ProtobufFieldConverter.string(key.bytes()))
+                .build();
     }
 
-    private static Authority authority(AuthorityProto proto) throws MalformedRecordException {
-        var key = ProtobufFieldConverter.bytes("trust.authorities.key", proto.getKey(), 32);
-        return new Authority(new RecordPublicKey(key), limits(proto));
-    }
-
-    /**
-     * Decodes the constraints of an authority. Missing or unknown constraints are rejected, because
-     * ignoring them would give the authority too much power.
-     */
-    private static AuthorityConstraints limits(AuthorityProto proto)
-            throws MalformedRecordException {
-        return switch (proto.getLimitsCase()) {
-            case UNCONSTRAINED -> new AuthorityConstraints.Unconstrained();
-            case OF_SITES -> sites(proto.getOfSites());
-            case LIMITS_NOT_SET ->
-                    throw new MalformedRecordException(
-                            "trust.authorities.limits", "are missing or of an unknown kind");
-        };
-    }
-
-    private static AuthorityConstraints sites(SitesProto proto) throws MalformedRecordException {
-        return new AuthorityConstraints.LimitedToSites(
-                ProtobufFieldConverter.set(
-                        "trust.authorities.sites",
-                        proto.getSitesList(),
-                        ProtobufFieldConverter::name),
-                ProtobufFieldConverter.cidrs(
-                        "trust.authorities.pod_cidrs", proto.getPodCidrsList()),
-                ProtobufFieldConverter.cidr(
-                        "trust.authorities.fabric_cidr", proto.getFabricCidr()));
+    private static RecordPublicKey authority(AuthorityProto proto) throws MalformedRecordException {
+        return new RecordPublicKey(
+                ProtobufFieldConverter.bytes("trust.authorities.key", proto.getKey(), 32));
     }
 
     static RosterProto roster(Payload.Roster roster) {

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudNetwork.Cni;
@@ -126,7 +125,6 @@ public final class FlannelFabric {
                         new TreeSet<>(),
                         Fabrics.key(256 + number),
                         Fabrics.ikeKey(number),
-                        Bytes.EMPTY,
                         new CloudToEdgeAccess(denied, new TreeSet<>()),
                         0),
                 version);

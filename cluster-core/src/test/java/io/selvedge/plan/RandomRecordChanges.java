@@ -177,7 +177,6 @@ public final class RandomRecordChanges {
                         : current.backbone(),
                 field == 8 ? Fabrics.key(otherNumber()) : current.recordKey(),
                 field == 9 ? Fabrics.ikeKey(otherNumber()) : current.ikeKey(),
-                current.possession(),
                 field == 6
                         ? new CloudToEdgeAccess(random.nextInt(3) == 0, addresses)
                         : current.access(),

@@ -11,7 +11,6 @@ import static net.jqwik.api.Arbitraries.strings;
 
 import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.AddressTranslation;
-import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
@@ -236,23 +235,7 @@ public final class Arbitraries {
     }
 
     public static Arbitrary<Payload.TrustBundle> trustBundles() {
-        return maps(recordKeys(), constraints())
-                .ofMaxSize(4)
-                .map(keys ->
-                        new Payload.TrustBundle(
-                                keys.entrySet().stream()
-                                        .map(key ->
-                                                new Payload.TrustBundle.Authority(
-                                                        key.getKey(), key.getValue()))
-                                        .toList()));
-    }
-
-    private static Arbitrary<AuthorityConstraints> constraints() {
-        Arbitrary<AuthorityConstraints> ofSites =
-                Combinators.combine(sets(names()), sets(cidrs()), cidrs())
-                        .as(AuthorityConstraints.LimitedToSites::new);
-        return oneOf(
-                net.jqwik.api.Arbitraries.of(new AuthorityConstraints.Unconstrained()), ofSites);
+        return recordKeys().list().uniqueElements().ofMaxSize(4).map(Payload.TrustBundle::new);
     }
 
     public static Arbitrary<Payload.Roster> rosters() {

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.testing;
 
-import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetMembership;
@@ -154,11 +153,7 @@ public record TestCluster(String name, int number, List<IpFamily> families) {
     }
 
     public SignedRecord bundle(long version, RecordSigner... authorities) {
-        var listed =
-                Stream.of(authorities)
-                        .map(each ->
-                                new Payload.TrustBundle.Authority(
-                                        each.key(), new AuthorityConstraints.Unconstrained()));
+        var listed = Stream.of(authorities).map(each -> each.key());
         return root().sign(
                         new Subject(name, "trust"),
                         new Scope.Fabric(),

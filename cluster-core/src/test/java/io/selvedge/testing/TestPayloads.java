@@ -3,7 +3,6 @@
 package io.selvedge.testing;
 
 import io.selvedge.model.AddressTranslation;
-import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudToEdgeAccess;
@@ -46,7 +45,6 @@ public final class TestPayloads {
                 FabricDns.DEFAULT);
     }
 
-    /** Returns a grant without a proof of possession. */
     public static NodeGrant grant(
             String name,
             SortedSet<Role> roles,
@@ -73,7 +71,6 @@ public final class TestPayloads {
                 backbone,
                 recordKey,
                 ikeKey,
-                Bytes.EMPTY,
                 CloudToEdgeAccess.PODS_ONLY,
                 0);
     }

@@ -88,23 +88,6 @@ class GoldenBytesTest {
                 .contains(new DecodedRecord(header, payload));
     }
 
-    @Test
-    void grantWithProofOfPossessionMatchesGoldenBytes()
-            throws IOException, MalformedRecordException {
-        var payload = WireExamples.grantWithProof();
-        var record =
-                SIGNER.sign(
-                        WireExamples.EDGE1,
-                        new Scope.OfNode(WireExamples.EDGE1),
-                        new RecordVersion(1, 42),
-                        payload);
-
-        var golden = golden("NodeGrantOfPossession", record.bytes());
-        assertThat(record.bytes()).isEqualTo(golden);
-        assertThat(SignedRecord.parse(golden).decode())
-                .contains(new DecodedRecord(record.header(), payload));
-    }
-
     @ParameterizedTest
     @MethodSource("messages")
     void gossipMessagesMatchGoldenBytes(GossipMessage message)

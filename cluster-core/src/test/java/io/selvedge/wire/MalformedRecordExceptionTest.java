@@ -21,7 +21,6 @@ import io.selvedge.wire.proto.RecordBodyProto;
 import io.selvedge.wire.proto.RosterProto;
 import io.selvedge.wire.proto.SignedRecordProto;
 import io.selvedge.wire.proto.TrustBundleProto;
-import io.selvedge.wire.proto.UnconstrainedProto;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -84,8 +83,8 @@ class MalformedRecordExceptionTest {
 
     static Stream<Arguments> trust() {
         var key = ByteString.copyFrom(new byte[32]);
-        var all = UnconstrainedProto.getDefaultInstance();
-        var one = AuthorityProto.newBuilder().setKey(key).setUnconstrained(all).build();
+
+        var one = AuthorityProto.newBuilder().setKey(key).build();
         var many = Stream.generate(() -> key(one)).limit(65).toList();
         var hash = ByteString.copyFrom(new byte[16]);
         return Stream.of(
@@ -96,25 +95,12 @@ class MalformedRecordExceptionTest {
                         TrustBundleProto.newBuilder().addAllAuthorities(many)),
                 Arguments.of(
                         7, "trust.authorities.key", bundle(one.toBuilder().setKey(hash).build())),
-                Arguments.of(
-                        7,
-                        "trust.authorities.limits",
-                        bundle(one.toBuilder().clearUnconstrained().build())),
                 Arguments.of(8, "roster.publication", roster().setPublication(0)),
                 Arguments.of(8, "roster.publication", roster().setPublication(-1)),
                 Arguments.of(8, "roster.slices", roster().setSlices(0)),
                 Arguments.of(8, "roster.slice", roster().setSlice(2)),
                 Arguments.of(8, "roster.live", roster().addLive(key)),
                 Arguments.of(8, "roster.live", roster().addAllLive(hashes(501))),
-                Arguments.of(
-                        2,
-                        "grant.possession",
-                        NodeGrantProto.newBuilder()
-                                .setName("edge1")
-                                .setFabricAddress(V4)
-                                .setRecordKey(ByteString.copyFrom(new byte[32]))
-                                .setIkeKey(ByteString.copyFrom(new byte[91]))
-                                .setPossession(ByteString.copyFrom(new byte[257]))),
                 Arguments.of(
                         2,
                         "grant.backbone",

@@ -3,7 +3,6 @@
 package io.selvedge.wire;
 
 import io.selvedge.model.ActiveConnectors;
-import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudToEdgeAccess;
@@ -14,7 +13,6 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.Payload;
-import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
@@ -72,15 +70,8 @@ final class WireExamples {
     private static Payload trustBundle() {
         return new Payload.TrustBundle(
                 List.of(
-                        new Authority(
-                                RecordPublicKey.ofHex("33".repeat(32)),
-                                new AuthorityConstraints.Unconstrained()),
-                        new Authority(
-                                RecordPublicKey.ofHex("44".repeat(32)),
-                                new AuthorityConstraints.LimitedToSites(
-                                        new TreeSet<>(List.of("plant-a")),
-                                        cidrs("10.244.16.0/20"),
-                                        Cidr.parse("100.71.16.0/20")))));
+                        RecordPublicKey.ofHex("33".repeat(32)),
+                        RecordPublicKey.ofHex("44".repeat(32))));
     }
 
     private static Payload service() {
@@ -180,14 +171,7 @@ final class WireExamples {
     }
 
     static Payload grant(Collection<Subject> backbone) {
-        return grant(backbone, Bytes.EMPTY);
-    }
 
-    static Payload grantWithProof() {
-        return grant(List.of(), Bytes.ofHex("33".repeat(136)));
-    }
-
-    private static Payload grant(Collection<Subject> backbone, Bytes possession) {
         return new Payload.NodeGrant(
                 "edge1",
                 new TreeSet<>(List.of(Role.EDGE)),
@@ -201,7 +185,6 @@ final class WireExamples {
                 new TreeSet<>(backbone),
                 RecordPublicKey.ofHex("11".repeat(32)),
                 IkeKey.ofHex("22".repeat(91)),
-                possession,
                 CloudToEdgeAccess.PODS_ONLY,
                 0);
     }

@@ -10,15 +10,12 @@ import io.selvedge.actors.node.NodeState.Active;
 import io.selvedge.actors.node.NodeState.Removed;
 import io.selvedge.actors.node.NodeState.Unknown;
 import io.selvedge.actors.publication.RecordBatchBuilder;
-import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
-import io.selvedge.replication.record.ProofOfPossession;
-import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.Signer;
 
 /**
@@ -93,9 +90,7 @@ final class GrantPublisher {
         if (allocation == null || keys == null || RequestsToFabricEntity.isPending(declared)) {
             retainGrant(declared, publication);
         } else {
-            publication.publish(
-                    node,
-                    grant(declared.spec(), allocation, keys, possession(declared, keys, builder)));
+            publication.publish(node, grant(declared.spec(), allocation, keys));
         }
     }
 
@@ -115,41 +110,7 @@ final class GrantPublisher {
         }
     }
 
-    /**
-     * Returns the node's proof that it has its private keys, for inclusion in its grant. Returns
-     * empty bytes if the proof was made for a different authority, because other nodes would reject
-     * a grant with such a proof.
-     */
-    private Bytes possession(
-            Active declared, NodeKeys keys, EntityDecisionBuilder<NodeEvent, NodeState> builder) {
-        var proof = keys.possession();
-        var granted = declared.retained().published().payload(RecordType.NODE_GRANT, node);
-        boolean isPublished =
-                granted instanceof NodeGrant last
-                        && last.possession().equals(proof)
-                        && last.recordKey().equals(keys.recordKey())
-                        && last.ikeKey().equals(keys.ikeKey());
-        if (proof.size() == 0
-                || isPublished
-                || ProofOfPossession.verify(
-                        signer.key(),
-                        keys.recordKey(),
-                        keys.ikeKey(),
-                        proof,
-                        new RecordVerifier())) {
-            return proof;
-        }
-        builder.warn(
-                Problem.error(
-                                "node %s has a proof of key possession for a different authority, so its grant omits the proof"
-                                        .formatted(declared.spec().node().name()),
-                                "register its keys again")
-                        .aboutNode(declared.spec().node().name()));
-        return Bytes.EMPTY;
-    }
-
-    private static NodeGrant grant(
-            NodeSpec spec, NodeAllocation allocation, NodeKeys keys, Bytes possession) {
+    private static NodeGrant grant(NodeSpec spec, NodeAllocation allocation, NodeKeys keys) {
         var node = spec.node();
         return new NodeGrant(
                 node.name(),
@@ -164,7 +125,6 @@ final class GrantPublisher {
                 spec.backbone(),
                 keys.recordKey(),
                 keys.ikeKey(),
-                possession,
                 node.cloudAccess(),
                 node.publicPort());
     }

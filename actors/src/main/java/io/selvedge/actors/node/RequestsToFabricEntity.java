@@ -66,7 +66,7 @@ final class RequestsToFabricEntity {
     private static @Nullable NodeKeys last(Active declared) {
         var grant = grant(declared);
         if (grant != null) {
-            return new NodeKeys(grant.recordKey(), grant.ikeKey(), grant.possession());
+            return new NodeKeys(grant.recordKey(), grant.ikeKey());
         }
         var claim = declared.retained().claim();
         return claim == null ? null : claim.keys();
@@ -127,7 +127,7 @@ final class RequestsToFabricEntity {
                             node.uid(),
                             grant.name(),
                             new NodeAllocation(grant.fabricAddress(), pods),
-                            new NodeKeys(grant.recordKey(), grant.ikeKey(), grant.possession()));
+                            new NodeKeys(grant.recordKey(), grant.ikeKey()));
         }
         var entity = new EntityId(EntityKind.NODE, node.toString());
         var version = RecordRecovery.version(published);

@@ -14,7 +14,6 @@ import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.fabric.FabricEvent;
-import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDns;
@@ -168,9 +167,8 @@ class BackupProperties {
     void republishesSameStateWithNewAuthorityKey(@ForAll long seed) {
         var random = new Random(seed);
         var scenario = new Scenario(random);
-        var old = new TrustBundle.Authority(AUTHORITY, new AuthorityConstraints.Unconstrained());
-        var next =
-                new TrustBundle.Authority(NEW_AUTHORITY, new AuthorityConstraints.Unconstrained());
+        var old = AUTHORITY;
+        var next = NEW_AUTHORITY;
         var first = root(1, new TrustBundle(List.of(old)));
         var before = view(scenario.published(), first);
 

@@ -46,7 +46,7 @@ final class GrantableKeys {
     Choice of(String name, @Nullable NodeGrant last) {
         var pair = registrations.get(name);
         if (pair == null && last != null) {
-            pair = new Registration(last.recordKey(), last.ikeKey(), last.possession());
+            pair = new Registration(last.recordKey(), last.ikeKey());
         }
         if (pair == null) {
             return new None(

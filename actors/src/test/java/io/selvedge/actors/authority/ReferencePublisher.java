@@ -217,7 +217,6 @@ final class ReferencePublisher {
                 backbone,
                 keys.recordKey(),
                 keys.ikeKey(),
-                keys.possession(),
                 CloudToEdgeAccess.PODS_ONLY,
                 0);
     }

@@ -24,7 +24,7 @@ final class GarbageRecordFinder {
         // Service records are numerous and become garbage only when their writer is revoked, so
         // read only the records of revoked writers.
         for (var usage : stored.usages()) {
-            if (view.trust().isRevokedByAuthority(usage.writer())) {
+            if (view.isRevoked(usage.writer())) {
                 stored.recordsOf(usage.writer()).stream()
                         .filter(record -> record.scope().isServiceShard() && view.isGarbage(record))
                         .forEach(garbage::add);

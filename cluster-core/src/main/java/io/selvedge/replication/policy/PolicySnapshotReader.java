@@ -31,9 +31,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assembles the policy snapshot of the highest-priority unconstrained authority that has an index.
- * The last complete snapshot stays in effect until another one is complete, even if its writer is
- * revoked. Only the buckets whose digests changed are read.
+ * Assembles the policy snapshot of the highest-priority authority that has an index. The last
+ * complete snapshot stays in effect until another one is complete, even if its writer is revoked.
+ * Only the buckets whose digests changed are read.
  */
 final class PolicySnapshotReader {
     /**

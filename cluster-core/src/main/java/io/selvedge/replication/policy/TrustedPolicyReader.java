@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the trusted network policies and pods from the stored records. Snapshots and {@link
- * NodePods} are accepted only from unconstrained authorities, and {@link PodAddresses} only from
- * the node that they describe. It reads only what changed. Not thread-safe.
+ * NodePods} are accepted only from authorities, and {@link PodAddresses} only from the node that
+ * they describe. It reads only what changed. Not thread-safe.
  */
 public final class TrustedPolicyReader {
     private final PolicySnapshotReader snapshots;
@@ -117,9 +117,9 @@ public final class TrustedPolicyReader {
             changedPods.addAll(regranted);
             changedAddresses.addAll(regranted);
         }
-        var unconstrained = now.trust().unconstrained();
-        if (!unconstrained.equals(authorities)) {
-            authorities = unconstrained;
+        var active = now.trust().activeAuthorities();
+        if (!active.equals(authorities)) {
+            authorities = active;
             snapshots.markIndexChanged();
             changedPods.addAll(now.grants().keySet());
         }

@@ -4,9 +4,7 @@ package io.selvedge.replication.record;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
-import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RecordType;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.AlgorithmParameters;
@@ -29,11 +27,7 @@ import org.bouncycastle.math.ec.custom.sec.SecP256R1Curve;
 /**
  * Proves that the owner of a node's record key and IKE key allows a specific authority to grant
  * them. The proof consists of a signature by each key over both public keys and the authority's
- * key. Another site authority can copy the public keys into its own grant, but cannot produce the
- * proof.
- *
- * <p>The proof is optional, because older grants have none. A grant with an invalid proof is
- * rejected like a record with an invalid signature, so the proof in a stored grant is always valid.
+ * key. A joining host presents it, so that it cannot register the public keys of another node.
  */
 public final class ProofOfPossession {
     /**
@@ -53,7 +47,7 @@ public final class ProofOfPossession {
 
     /**
      * Creates a proof that one node owns both the record key of {@code node} and the IKE key {@code
-     * ike}. The proof is valid only in grants from the given authority.
+     * ike}. The proof is valid only for the given authority.
      *
      * @throws IllegalArgumentException if {@code ikePrivate} is not an EC key
      */
@@ -98,29 +92,7 @@ public final class ProofOfPossession {
                 && verifyIkeSignature(ike, signingInput, both);
     }
 
-    /**
-     * Returns false if the record is a grant with an invalid proof of possession, and true
-     * otherwise.
-     */
-    static boolean isValidOrAbsent(SignedRecord record, SignatureVerifier verifier) {
-        if (!record.header().type().equals(RecordType.NODE_GRANT)) {
-            return true;
-        }
-        var payload = record.decode().map(DecodedRecord::payload).orElse(null);
-        return !(payload instanceof NodeGrant grant)
-                || grant.possession().size() == 0
-                || verify(
-                        record.header().writer(),
-                        grant.recordKey(),
-                        grant.ikeKey(),
-                        grant.possession(),
-                        verifier);
-    }
-
-    /**
-     * Uses Bouncy Castle, because a connector verifies the proof of every node, and the JDK's P-256
-     * arithmetic is several times slower on the client compiler.
-     */
+    /** Uses Bouncy Castle, which also rejects a key that is not on the curve. */
     private static boolean verifyIkeSignature(IkeKey ike, Bytes signingInput, byte[] proof) {
         try {
             var spki = new X509EncodedKeySpec(ike.spki().toArray());

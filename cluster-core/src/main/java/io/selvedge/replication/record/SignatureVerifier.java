@@ -14,12 +14,11 @@ public interface SignatureVerifier {
     boolean verify(RecordPublicKey key, Bytes bytes, Bytes signature);
 
     /**
-     * Returns whether the record's signature and any proof of possession in it are valid. Does not
-     * check whether the writer is authorized.
+     * Returns whether the record's signature and any trust bundle in it are valid. Does not check
+     * whether the writer is authorized.
      */
     default boolean verify(SignedRecord record) {
         return verify(record.header().writer(), record.body(), record.signature())
-                && ProofOfPossession.isValidOrAbsent(record, this)
                 && EmbeddedTrustBundleReader.isValidOrAbsent(record, this);
     }
 }

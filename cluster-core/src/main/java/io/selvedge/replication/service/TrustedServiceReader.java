@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the trusted services from the stored records. For each service part it uses the record of
- * the highest-priority unconstrained authority. It reads only changed records, unless the set of
- * authorities changes. Not thread-safe.
+ * the highest-priority authority. It reads only changed records, unless the set of authorities
+ * changes. Not thread-safe.
  */
 public final class TrustedServiceReader {
     private static final RecordVersion NONE = new RecordVersion(0, 0);
@@ -42,7 +42,7 @@ public final class TrustedServiceReader {
 
     /** Returns the current trusted services, or null if nothing has changed since the last call. */
     public @Nullable TrustedServices read(IndexedRecordSet stored, TrustedAuthorities trust) {
-        var authorities = trust.unconstrained();
+        var authorities = trust.activeAuthorities();
         boolean rebuild = !authorities.equals(writers);
         if (!rebuild && changed.isEmpty()) {
             return null;

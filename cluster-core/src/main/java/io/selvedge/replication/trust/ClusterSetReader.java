@@ -245,7 +245,7 @@ final class ClusterSetReader {
                         admission,
                         published,
                         profile == null ? null : permitted(profile.payload(), published, remote),
-                        trust.unconstrained(),
+                        trust.activeAuthorities(),
                         records.toList()));
     }
 

@@ -234,7 +234,7 @@ public final class ClusterSetRecordAccessRules {
     private boolean isAuthority(String cluster, RecordPublicKey key) {
         var trust =
                 owner != null && cluster.equals(owner.cluster()) ? local : authorities.get(cluster);
-        return trust != null && trust.isUnconstrained(key);
+        return trust != null && trust.isActiveAuthority(key);
     }
 
     /**
@@ -251,7 +251,7 @@ public final class ClusterSetRecordAccessRules {
         profiles.removeIf(each -> each.header().slot().equals(record.header().slot()));
         profiles.add(record);
         var trust = ClusterSetReader.trustOf(profiles, known.root());
-        return trust.isUnconstrained(record.header().writer())
+        return trust.isActiveAuthority(record.header().writer())
                 && EmbeddedTrustBundleReader.of(profile).stream()
                         .flatMap(each -> RevokedKeyExtractor.decode(each).stream())
                         .allMatch(each ->
@@ -286,7 +286,7 @@ public final class ClusterSetRecordAccessRules {
         var cluster = signingCluster(scope);
         if (isHost(cluster)) {
             var trust = authorities.get(cluster);
-            boolean hasProfile = trust != null && trust.unconstrained().size() > 1;
+            boolean hasProfile = trust != null && trust.activeAuthorities().size() > 1;
             return (hasProfile || scope instanceof Scope.OfMemberCluster)
                     && !isAuthority(cluster, writer);
         }

@@ -16,10 +16,8 @@ import java.util.Collection;
  * {@code fabric} scope, so all replicas reach the same result.
  *
  * <p>Trust bundles, rosters and revocations are never garbage, because the decision depends on
- * them. The grant of a key that a site authority revoked is also retained, because that grant
- * determines whether the revocation is valid. Conflicting records with the same version are deleted
- * when their writer is revoked; otherwise only the nodes that received both records in time would
- * have them.
+ * them. Conflicting records with the same version are deleted when their writer is revoked;
+ * otherwise only the nodes that received both records in time would have them.
  */
 public final class RecordGcRules {
     private final TrustedAuthorities trust;
@@ -49,7 +47,6 @@ public final class RecordGcRules {
         return record.payload() instanceof NodeGrant
                 && record.header().scope().equals(new Scope.OfNode(record.header().subject()))
                 && trust.isActiveAuthority(record.header().writer())
-                && trust.priority(record) != null
                 && !rosters.isDeleted(record.header());
     }
 
@@ -71,17 +68,9 @@ public final class RecordGcRules {
         if (isPermanent(header.type())) {
             return false;
         }
-        boolean garbage = trust.isRevokedByAuthority(header.writer()) || rosters.isDeleted(header);
-        return header.type().equals(RecordType.NODE_GRANT)
-                ? garbage && !isNeeded(record) // a removed node may be granted again
-                : garbage || nodeRemoved;
-    }
-
-    private boolean isNeeded(SignedRecord grant) {
-        return grant.decode()
-                .filter(decoded ->
-                        decoded.payload() instanceof NodeGrant payload
-                                && trust.isContested(payload.recordKey()))
-                .isPresent();
+        // A removed node may be granted again.
+        return trust.isRevoked(header.writer())
+                || rosters.isDeleted(header)
+                || (nodeRemoved && !header.type().equals(RecordType.NODE_GRANT));
     }
 }

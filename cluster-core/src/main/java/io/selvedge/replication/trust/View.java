@@ -139,8 +139,7 @@ public final class View {
             var after = List.copyOf(change.getValue());
             if (!after.equals(before)) {
                 now = now.with(scope, after.isEmpty() ? null : after);
-                affectsTrust |=
-                        scope.equals(FABRIC) || trust.dependsOn(after) || trust.dependsOn(before);
+                affectsTrust |= scope.equals(FABRIC);
                 changedScopes.add(scope);
             }
         }

@@ -100,7 +100,6 @@ public final class ServiceFixture {
                 plain.backbone(),
                 plain.recordKey(),
                 plain.ikeKey(),
-                plain.possession(),
                 access,
                 plain.publicPort());
     }

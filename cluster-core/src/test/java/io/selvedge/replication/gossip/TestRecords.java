@@ -2,14 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.gossip;
 
-import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
@@ -28,15 +26,15 @@ import java.util.stream.Stream;
 
 /**
  * Builds unsigned records that are treated as verified, for tests of the trust rules. Nodes are
- * identified by number, and node 0 is the connector. There are keys for a root, two authorities and
- * two site authorities.
+ * identified by number, and node 0 is the connector. There are keys for a root and three
+ * authorities.
  */
 public final class TestRecords {
     public static final RecordPublicKey ROOT = key(1_000_000);
     public static final RecordPublicKey FIRST = key(1_000_001);
     public static final RecordPublicKey SECOND = key(1_000_002);
-    public static final RecordPublicKey PLANT = key(1_000_003);
-    public static final RecordPublicKey OTHER_PLANT = key(1_000_004);
+    public static final RecordPublicKey THIRD = key(1_000_003);
+
     public static final Scope FABRIC = new Scope.Fabric();
 
     private TestRecords() {}
@@ -66,28 +64,7 @@ public final class TestRecords {
     }
 
     public static Payload.TrustBundle trust(RecordPublicKey... keys) {
-        return new Payload.TrustBundle(
-                Stream.of(keys).map(key -> new Authority(key, constraints(key))).toList());
-    }
-
-    /**
-     * Returns the constraints of an authority. {@code PLANT} may grant nodes 1 to 15, and {@code
-     * OTHER_PLANT} may grant nodes 16 to 31.
-     */
-    private static AuthorityConstraints constraints(RecordPublicKey key) {
-        if (key.equals(PLANT)) {
-            return plant("plant", "10.244.0.0/20", "100.71.0.0/28");
-        }
-        return key.equals(OTHER_PLANT)
-                ? plant("other", "10.244.16.0/20", "100.71.0.16/28")
-                : new AuthorityConstraints.Unconstrained();
-    }
-
-    private static AuthorityConstraints plant(String site, String pods, String fabric) {
-        return new AuthorityConstraints.LimitedToSites(
-                new TreeSet<>(List.of(site)),
-                new TreeSet<>(List.of(Cidr.parse(pods))),
-                Cidr.parse(fabric));
+        return new Payload.TrustBundle(List.of(keys));
     }
 
     public static NodeGrant grant(int node) {

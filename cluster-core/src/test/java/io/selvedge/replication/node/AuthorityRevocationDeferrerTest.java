@@ -4,11 +4,9 @@ package io.selvedge.replication.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
-import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -224,11 +222,7 @@ class AuthorityRevocationDeferrerTest {
     }
 
     private static List<SignedRecord> trust(long number, Signer... authorities) {
-        var listed =
-                Stream.of(authorities)
-                        .map(each ->
-                                new Authority(each.key(), new AuthorityConstraints.Unconstrained()))
-                        .toList();
+        var listed = Stream.of(authorities).map(each -> each.key()).toList();
         var subject = new Subject("beijing", "trust");
         return List.of(
                 ROOT.sign(

@@ -4,12 +4,9 @@ package io.selvedge.replication.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
-import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
@@ -42,7 +39,7 @@ import org.junit.jupiter.api.Test;
 class GarbageRecordFinderTest {
     private static final Signer ROOT = TestKeys.signer(100);
     private static final Signer AUTHORITY = TestKeys.signer(101);
-    private static final Signer PLANT = TestKeys.signer(103);
+    private static final Signer SECOND = TestKeys.signer(103);
     private static final Scope FABRIC = new Scope.Fabric();
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
 
@@ -130,15 +127,6 @@ class GarbageRecordFinderTest {
     }
 
     @Test
-    void keepsGrantThatRevocationDependsOn() {
-        var siteGrant = granted(PLANT, 3, 1);
-        receiveAll(baseRecords, List.of(siteGrant, revocation(PLANT, 3), roster(PLANT, 3, 2)));
-
-        assertThat(connector.view().isRevoked(TestKeys.signer(3).key())).isTrue();
-        assertThat(connector.records().records(TestRecords.scope(3))).contains(siteGrant);
-    }
-
-    @Test
     void keepsSameRecordsForAnyArrivalOrder() {
         var records =
                 new ArrayList<>(
@@ -159,7 +147,7 @@ class GarbageRecordFinderTest {
                                 new Payload.Endpoint(
                                         List.of(IpAddress.parse("10.99.7.7")), 4500, 1)));
         records.addAll(List.of(granted(AUTHORITY, 4, 1), endpoint(4, 1), revocation(AUTHORITY, 4)));
-        records.addAll(List.of(granted(PLANT, 3, 1), revocation(PLANT, 3), roster(PLANT, 3, 2)));
+        records.addAll(List.of(granted(SECOND, 3, 1), revocation(SECOND, 3), roster(SECOND, 3, 2)));
         var digests = new ArrayList<Map<Scope, Bytes>>();
         for (int seed = 0; seed < 40; seed++) {
             var node = connector();
@@ -235,15 +223,8 @@ class GarbageRecordFinderTest {
     }
 
     private static Payload.TrustBundle trust() {
-        var plant =
-                new AuthorityConstraints.LimitedToSites(
-                        new TreeSet<>(List.of("plant")),
-                        new TreeSet<>(List.of(Cidr.parse("10.244.0.0/20"))),
-                        Cidr.parse("100.71.0.0/28"));
-        return new Payload.TrustBundle(
-                List.of(
-                        new Authority(AUTHORITY.key(), new AuthorityConstraints.Unconstrained()),
-                        new Authority(PLANT.key(), plant)));
+
+        return new Payload.TrustBundle(List.of(AUTHORITY.key(), SECOND.key()));
     }
 
     private static Bytes grantOf(int number) {

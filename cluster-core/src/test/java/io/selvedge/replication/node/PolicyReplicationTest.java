@@ -9,7 +9,6 @@ import static io.selvedge.replication.policy.PolicyRecordFixture.pod;
 import static io.selvedge.replication.policy.PolicyRecordFixture.policy;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.NetworkPolicy;
@@ -57,7 +56,7 @@ class PolicyReplicationTest {
     private static final Signer ROOT = TestKeys.signer(100);
     private static final Signer FIRST = TestKeys.signer(101);
     private static final Signer SECOND = TestKeys.signer(102);
-    private static final Signer SITE = TestKeys.signer(103);
+    private static final Signer UNLISTED = TestKeys.signer(103);
     private static final Subject SELF = TestRecords.node(1);
     private static final Subject PEER = TestRecords.node(2);
 
@@ -70,18 +69,7 @@ class PolicyReplicationTest {
     private long sequence;
 
     PolicyReplicationTest() {
-        var all = new AuthorityConstraints.Unconstrained();
-        var site =
-                new AuthorityConstraints.LimitedToSites(
-                        new TreeSet<>(Set.of("plant")),
-                        new TreeSet<>(Set.of(Cidr.parse("10.244.0.0/16"))),
-                        Cidr.parse("100.71.0.0/16"));
-        var bundle =
-                new Payload.TrustBundle(
-                        List.of(
-                                new Payload.TrustBundle.Authority(FIRST.key(), all),
-                                new Payload.TrustBundle.Authority(SECOND.key(), all),
-                                new Payload.TrustBundle.Authority(SITE.key(), site)));
+        var bundle = new Payload.TrustBundle(List.of(FIRST.key(), SECOND.key()));
         replica.start(
                 List.of(
                         inFabric("trust", bundle),
@@ -227,7 +215,7 @@ class PolicyReplicationTest {
 
     @Test
     void ignoresWritersWithoutTheRight() {
-        for (var writer : List.of(SITE, TestKeys.signer(2))) {
+        for (var writer : List.of(UNLISTED, TestKeys.signer(2))) {
             store(snapshot(writer, "web", "a"));
             store(nodePods(writer, 1));
         }

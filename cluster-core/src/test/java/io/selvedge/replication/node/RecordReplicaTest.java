@@ -5,11 +5,9 @@ package io.selvedge.replication.node;
 import static io.selvedge.replication.node.LanAnnouncementFilter.MAX_ANNOUNCEMENTS_PER_TICK;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
-import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
@@ -73,11 +71,7 @@ class RecordReplicaTest {
                         ROOT,
                         new Scope.Fabric(),
                         "trust",
-                        new Payload.TrustBundle(
-                                List.of(
-                                        new Authority(
-                                                AUTHORITY.key(),
-                                                new AuthorityConstraints.Unconstrained())))));
+                        new Payload.TrustBundle(List.of(AUTHORITY.key()))));
         enrollment.add(
                 publish(AUTHORITY, new Scope.Fabric(), "fabric", TestRecords.settings("beijing")));
         for (int each = 0; each < 3; each++) {

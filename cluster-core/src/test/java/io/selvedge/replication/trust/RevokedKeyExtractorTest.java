@@ -4,11 +4,9 @@ package io.selvedge.replication.trust;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Revocation;
-import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
@@ -40,11 +38,7 @@ class RevokedKeyExtractorTest {
                         new Subject("beijing", "trust"),
                         new Scope.Fabric(),
                         new RecordVersion(1, 1),
-                        new Payload.TrustBundle(
-                                List.of(
-                                        new Authority(
-                                                AUTHORITY.key(),
-                                                new AuthorityConstraints.Unconstrained())))));
+                        new Payload.TrustBundle(List.of(AUTHORITY.key()))));
         stored.merge(revocation(1, LOST, "lost"));
     }
 

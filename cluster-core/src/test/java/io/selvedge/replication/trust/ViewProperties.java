@@ -4,10 +4,9 @@ package io.selvedge.replication.trust;
 
 import static io.selvedge.replication.gossip.TestRecords.FABRIC;
 import static io.selvedge.replication.gossip.TestRecords.FIRST;
-import static io.selvedge.replication.gossip.TestRecords.OTHER_PLANT;
-import static io.selvedge.replication.gossip.TestRecords.PLANT;
 import static io.selvedge.replication.gossip.TestRecords.ROOT;
 import static io.selvedge.replication.gossip.TestRecords.SECOND;
+import static io.selvedge.replication.gossip.TestRecords.THIRD;
 import static io.selvedge.replication.gossip.TestRecords.key;
 import static io.selvedge.replication.gossip.TestRecords.node;
 import static io.selvedge.replication.gossip.TestRecords.scope;
@@ -43,7 +42,7 @@ class ViewProperties {
     private static final int NODES = 6;
     private static final int STEPS = 60;
     private static final List<RecordPublicKey> AUTHORITIES =
-            List.of(FIRST, FIRST, FIRST, SECOND, PLANT, PLANT, OTHER_PLANT, ROOT);
+            List.of(FIRST, FIRST, FIRST, SECOND, THIRD, THIRD, ROOT);
 
     @Property(tries = 400)
     void incrementalUpdatesMatchFullRebuild(@ForAll long seed) {
@@ -145,7 +144,7 @@ class ViewProperties {
             stored.remove(slot);
             return slot.scope();
         }
-        var record = step == 0 ? TestRecords.trusted(FIRST, PLANT) : randomRecord(step, random);
+        var record = step == 0 ? TestRecords.trusted(FIRST, THIRD) : randomRecord(step, random);
         stored.put(record.header().slot(), record);
         return record.header().scope();
     }

@@ -4,10 +4,9 @@ package io.selvedge.replication.trust;
 
 import static io.selvedge.replication.gossip.TestRecords.FABRIC;
 import static io.selvedge.replication.gossip.TestRecords.FIRST;
-import static io.selvedge.replication.gossip.TestRecords.OTHER_PLANT;
-import static io.selvedge.replication.gossip.TestRecords.PLANT;
 import static io.selvedge.replication.gossip.TestRecords.ROOT;
 import static io.selvedge.replication.gossip.TestRecords.SECOND;
+import static io.selvedge.replication.gossip.TestRecords.THIRD;
 import static io.selvedge.replication.gossip.TestRecords.grant;
 import static io.selvedge.replication.gossip.TestRecords.granted;
 import static io.selvedge.replication.gossip.TestRecords.key;
@@ -46,7 +45,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 class ViewTest {
-    private static final DecodedRecord ALL = trusted(FIRST, SECOND, PLANT, OTHER_PLANT);
+    private static final DecodedRecord ALL = trusted(FIRST, SECOND, THIRD);
     private static final Subject SETTINGS = new Subject("beijing", "fabric");
     private static final Subject LINE = new Subject("beijing", "community:line");
     private static final Scope OF_LINE = new Scope.OfCommunity("line");
@@ -64,30 +63,15 @@ class ViewTest {
                 .containsOnlyKeys(node(2));
     }
 
-    static Stream<Arguments> constraints() {
-        return Stream.of(
-                Arguments.of("within", grant(2), true),
-                Arguments.of("fabric address of another site", grant(2, 17, 2, 2), false),
-                Arguments.of("pod CIDR of another site", grant(2, 2, 17, 2), false),
-                Arguments.of("name of another site", site(grant(2), "other"), false),
-                Arguments.of("cloud role", roles(grant(2), Role.CLOUD), false),
-                Arguments.of("connector role", roles(grant(2), Role.CONNECTOR), false),
-                Arguments.of("key of an authority", grant(2, 2, 2, 1_000_001), false));
-    }
-
-    @ParameterizedTest(name = "{0}")
-    @MethodSource("constraints")
-    void acceptsSiteAuthorityGrantOnlyWithinConstraints(
-            String description, NodeGrant grant, boolean accepted) {
-        var view = view(ALL, granted(PLANT, 2, grant));
-
-        assertThat(view.grant(node(2)) != null).as(description).isEqualTo(accepted);
+    @Test
+    void rejectsGrantForKeyOfAuthority() {
+        assertThat(view(ALL, granted(SECOND, 2, grant(2, 2, 2, 1_000_001))).grants()).isEmpty();
     }
 
     @Test
-    void ignoresSettingsAndCommunitiesFromSiteAuthority() {
-        var settings = writtenBy(PLANT, SETTINGS, FABRIC, TestRecords.settings("beijing"));
-        var line = writtenBy(PLANT, LINE, OF_LINE, TestRecords.line(1));
+    void ignoresSettingsAndCommunitiesFromUnlistedKey() {
+        var settings = writtenBy(key(77), SETTINGS, FABRIC, TestRecords.settings("beijing"));
+        var line = writtenBy(key(77), LINE, OF_LINE, TestRecords.line(1));
 
         var view = view(ALL, settings, line);
 
@@ -97,10 +81,10 @@ class ViewTest {
 
     static Stream<Arguments> precedence() {
         return Stream.of(
-                Arguments.of(List.of(PLANT, FIRST, ROOT), ROOT),
-                Arguments.of(List.of(PLANT, SECOND, FIRST), FIRST),
-                Arguments.of(List.of(PLANT, SECOND), SECOND),
-                Arguments.of(List.of(PLANT), PLANT));
+                Arguments.of(List.of(THIRD, FIRST, ROOT), ROOT),
+                Arguments.of(List.of(THIRD, SECOND, FIRST), FIRST),
+                Arguments.of(List.of(THIRD, SECOND), SECOND),
+                Arguments.of(List.of(THIRD), THIRD));
     }
 
     @ParameterizedTest
@@ -120,32 +104,19 @@ class ViewTest {
         return Stream.of(
                 Arguments.of("by the root", ROOT, key(2), true),
                 Arguments.of("by an authority", FIRST, key(2), true),
-                Arguments.of("by the site's authority", PLANT, key(2), true),
-                Arguments.of("by another site's authority", OTHER_PLANT, key(2), false),
                 Arguments.of("by an unknown writer", key(77), key(2), false),
                 Arguments.of("of an authority, by another authority", SECOND, FIRST, true),
-                Arguments.of("of an authority, by a site authority", PLANT, FIRST, false),
                 Arguments.of("of the root, by an authority", FIRST, ROOT, false));
     }
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("revocations")
-    void acceptsRevocationOnlyWithinConstraints(
+    void acceptsRevocationOnlyFromAuthority(
             String description, RecordPublicKey by, RecordPublicKey key, boolean accepted) {
         var view = view(ALL, granted(FIRST, 2), revoked(by, key));
 
         assertThat(view.isRevoked(key)).as(description).isEqualTo(accepted);
         assertThat(view.grant(node(2)) == null).as(description).isEqualTo(accepted);
-    }
-
-    @Test
-    void siteAuthorityCannotRevokeForeignKeyByGrantingIt() {
-        var forged = granted(PLANT, 2, grant(2, 2, 2, 0));
-
-        var view = view(ALL, granted(FIRST, 0), forged, revoked(PLANT, key(0)));
-
-        assertThat(view.isRevoked(key(0))).isFalse();
-        assertThat(view.grants()).containsOnlyKeys(node(0));
     }
 
     @Test
@@ -383,7 +354,7 @@ class ViewTest {
         var higher = view(ALL, granted(FIRST, 2), granted(FIRST, 3, same), granted(FIRST, 4));
         assertThat(higher.grants()).as(description).containsOnlyKeys(node(2), node(4));
 
-        var lower = view(ALL, granted(PLANT, 2), granted(FIRST, 3, same));
+        var lower = view(ALL, granted(THIRD, 2), granted(FIRST, 3, same));
         assertThat(lower.grants())
                 .as(description + ", resolved by authority priority")
                 .containsOnlyKeys(node(3));
@@ -478,16 +449,6 @@ class ViewTest {
 
     private static Payload observation(String address) {
         return new Payload.ObservedNatEndpoint(IpAddress.parse(address), 4500, true);
-    }
-
-    private static NodeGrant site(NodeGrant grant, String site) {
-        return copy(grant, grant.roles(), site, grant.backbone());
-    }
-
-    private static NodeGrant roles(NodeGrant grant, Role also) {
-        var roles = new TreeSet<>(grant.roles());
-        roles.add(also);
-        return copy(grant, roles, grant.site(), grant.backbone());
     }
 
     private static NodeGrant backbone(NodeGrant grant, Integer... peers) {

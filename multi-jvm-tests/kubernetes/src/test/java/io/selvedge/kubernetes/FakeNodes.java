@@ -156,7 +156,6 @@ final class FakeNodes implements Operator.OperatorHostNode {
                 new TreeSet<>(),
                 new RecordPublicKey(Bytes.of(new byte[32])),
                 new IkeKey(Bytes.of(new byte[91])),
-                Bytes.EMPTY,
                 CloudToEdgeAccess.PODS_ONLY,
                 0);
     }

@@ -17,7 +17,6 @@ import io.selvedge.authority.files.OfflineRootKey;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
@@ -30,7 +29,6 @@ import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.Revocation;
-import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Role;
@@ -249,8 +247,7 @@ class AuthorityCommandTest {
         var enrollment = Files.createDirectory(home.resolve("enrollment"));
         Files.writeString(enrollment.resolve("root.pub"), rootKeys.recordKey().hex() + "\n");
         AtomicFile.writeSecret(enrollment.resolve("record.key"), keysOf("cloud1").toPem());
-        var trusted =
-                new Authority(authority.recordKey(), new AuthorityConstraints.Unconstrained());
+        var trusted = authority.recordKey();
         var all = new ArrayList<>(published);
         all.removeIf(record -> !record.scope().equals(scope("cloud1")));
         all.add(new OfflineRootKey(signer(rootKeys), CLUSTER).trust(1, List.of(trusted)));

@@ -18,8 +18,8 @@ import java.util.concurrent.CompletionStage;
  * stores them in the journal.
  *
  * <p>This class does not authenticate reports. The gateway has already verified them with the key
- * in the node's grant, which a site authority may have issued. The entity accepts each report
- * sequence number only once, even if the node's key changes.
+ * in the node's grant. The entity accepts each report sequence number only once, even if the node's
+ * key changes.
  */
 public record EntityReportSink(EntityClient entities, InstantSource clock) implements ReportSink {
     @Override

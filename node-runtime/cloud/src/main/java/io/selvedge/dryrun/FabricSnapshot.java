@@ -3,7 +3,6 @@
 package io.selvedge.dryrun;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.RecordHeader;
@@ -77,8 +76,7 @@ public record FabricSnapshot(
     }
 
     private DecodedRecord trust() {
-        var trusted =
-                new TrustBundle.Authority(authority, new AuthorityConstraints.Unconstrained());
+        var trusted = authority;
         return new DecodedRecord(
                 new RecordHeader(
                         RecordType.TRUST_BUNDLE,

@@ -16,11 +16,9 @@ import io.selvedge.file.SecretFile;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.HostResolver;
 import io.selvedge.join.EnrollmentDirectoryBuilder;
-import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.pki.CertificateAuthority;
@@ -90,7 +88,7 @@ public record AuthorityDirectory(Path path) {
         created.put(CA_KEY, issuer.keyPem());
         created.put(CA_CERTIFICATE, issuer.certificatePem());
         created.put(ROOT_PUBLIC_KEY, root.key().hex() + "\n");
-        var trusted = new Authority(keys.recordKey(), new AuthorityConstraints.Unconstrained());
+        var trusted = keys.recordKey();
         RecordBundleFile.write(
                 created.stagingDir().resolve(AuthorityDirectories.TRUST_FILE),
                 List.of(new OfflineRootKey(root, fabric).trust(1, List.of(trusted))));

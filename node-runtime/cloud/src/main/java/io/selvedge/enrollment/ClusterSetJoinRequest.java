@@ -139,7 +139,7 @@ record ClusterSetJoinRequest(
                 && !content.left()
                 && PublishedAuthorityRecords.view(EmbeddedTrustBundleReader.of(content), root)
                         .trust()
-                        .isUnconstrained(header.writer())) {
+                        .isActiveAuthority(header.writer())) {
             return content;
         }
         throw new JoinRejectedException(

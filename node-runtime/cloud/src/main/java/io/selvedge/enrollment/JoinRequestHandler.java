@@ -212,7 +212,7 @@ public final class JoinRequestHandler {
                 new RecordVerifier())) {
             throw new JoinRejectedException("the joining host did not prove that it owns its keys");
         }
-        return new NodeKeys(request.recordKey(), certificateRequest.key(), request.possession());
+        return new NodeKeys(request.recordKey(), certificateRequest.key());
     }
 
     private static CertificateRequest certificateRequest(JoinRequest request)

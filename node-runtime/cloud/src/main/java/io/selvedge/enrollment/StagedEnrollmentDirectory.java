@@ -34,7 +34,8 @@ record StagedEnrollmentDirectory(String name, EnrollmentDirectoryBuilder directo
                 new StagedEnrollmentDirectory(
                         name, EnrollmentDirectoryBuilder.prepare(target, random));
         if (validKeys == null) {
-            registrations.register(name, node.keys(authority.signer().key()));
+            registrations.register(
+                    name, new NodeKeys(node.recordKey(), node.directory.ike().ikeKey()));
         } else if (!validKeys.recordKey().equals(node.recordKey())) {
             throw alreadyRegistered(name);
         }
@@ -69,11 +70,6 @@ record StagedEnrollmentDirectory(String name, EnrollmentDirectoryBuilder directo
                     untrusted);
         }
         directory.files().finish();
-    }
-
-    private NodeKeys keys(RecordPublicKey authority) {
-        return new NodeKeys(
-                recordKey(), directory.ike().ikeKey(), directory.provePossession(authority));
     }
 
     private static IOException alreadyRegistered(String name) {

@@ -16,7 +16,6 @@ import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.ManifestReader;
-import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
@@ -115,11 +114,7 @@ final class FakeClusterAuthority {
     }
 
     void trust(long version, RecordSigner... authorities) {
-        var listed =
-                Stream.of(authorities)
-                        .map(each ->
-                                new Payload.TrustBundle.Authority(
-                                        each.key(), new AuthorityConstraints.Unconstrained()));
+        var listed = Stream.of(authorities).map(each -> each.key());
         receive(List.of(new OfflineRootKey(root, name).trust(version, listed.toList())));
     }
 

@@ -7,8 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.authority.files.OfflineRootKey;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.model.AuthorityConstraints;
-import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.node.settings.NodeIdentity;
@@ -39,8 +37,7 @@ class IdentityTest {
     private final RecordKeyPair authority = RecordKeyPair.generate(RANDOM);
     private final RecordKeyPair node = RecordKeyPair.generate(RANDOM);
     private final SignedRecord trust =
-            new OfflineRootKey(signer(root), "beijing")
-                    .trust(1, List.of(new Authority(authority.recordKey(), everything())));
+            new OfflineRootKey(signer(root), "beijing").trust(1, List.of(authority.recordKey()));
 
     @BeforeEach
     void enroll() throws IOException {
@@ -94,10 +91,6 @@ class IdentityTest {
                         template.ikeKey());
         return signer(writer)
                 .sign(subject, new Scope.OfNode(subject), new RecordVersion(1, 1), grant);
-    }
-
-    private static AuthorityConstraints everything() {
-        return new AuthorityConstraints.Unconstrained();
     }
 
     private static RecordSigner signer(RecordKeyPair keys) {

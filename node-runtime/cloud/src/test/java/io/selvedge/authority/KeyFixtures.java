@@ -5,12 +5,10 @@ package io.selvedge.authority;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.RecordPublicKey;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.pki.TlsIdentity;
-import io.selvedge.replication.record.ProofOfPossession;
 import io.selvedge.replication.record.RecordSigner;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,18 +29,6 @@ final class KeyFixtures {
 
     static void writeNewKey(Path file) throws IOException {
         AtomicFile.writeSecret(file, RecordKeyPair.generate(RANDOM).toPem());
-    }
-
-    /** Registers new keys for a node, with a proof of possession for the given authority. */
-    static void register(Path directory, String node, RecordPublicKey authority)
-            throws IOException {
-        var own = signer();
-        var ike = IkeKeys.generate(RANDOM);
-        var proof = ProofOfPossession.prove(own, ike.ikeKey(), ike.privateKey(), authority);
-        Files.writeString(
-                directory.resolve(node + ".properties"),
-                "record-key=%s\nike-key=%s\npossession=%s\n"
-                        .formatted(own.key().hex(), ike.ikeKey(), proof.hex()));
     }
 
     static void register(Path directory, String node) throws IOException {

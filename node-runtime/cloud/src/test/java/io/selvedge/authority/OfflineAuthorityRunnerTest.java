@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.OfflineAuthorityRunner.Result.Enrolled;
 import io.selvedge.authority.files.AuthorityDirectories;
-import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.store.RecordBundleFile;
@@ -95,25 +94,6 @@ class OfflineAuthorityRunnerTest {
                 .hasSize(3)
                 .anyMatch(each -> each.contains("node edge2 has no registered keys"))
                 .anyMatch(each -> each.contains("edge3.properties"));
-    }
-
-    @Test
-    void copiesValidProofOfPossessionIntoGrant() throws IOException {
-        var authority = RecordSigningKeyFile.read(directories.key()).key();
-        KeyFixtures.register(directories.registrations(), "edge1", authority);
-        KeyFixtures.register(directories.registrations(), "edge2", KeyFixtures.signer().key());
-
-        var enrolled = enroll();
-
-        assertThat(enrolled.published()).allMatch(new RecordVerifier());
-        assertThat(enrolled.grants())
-                .filteredOn(grant -> grant.possession().size() > 0)
-                .extracting(NodeGrant::name)
-                .containsExactly("edge1");
-        assertThat(enrolled.problems())
-                .singleElement()
-                .asString()
-                .contains("node edge2", "register its keys again");
     }
 
     @Test

@@ -13,7 +13,6 @@ import io.selvedge.dryrun.DryRunResult.AllowedCidrPairChange;
 import io.selvedge.dryrun.DryRunResult.ChangeKind;
 import io.selvedge.dryrun.DryRunResult.HostResourceChange;
 import io.selvedge.dryrun.DryRunResult.TunnelChange;
-import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudToEdgeAccess;
@@ -27,7 +26,6 @@ import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LabelSelector;
 import io.selvedge.model.NetworkPolicy;
-import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PodSelector;
 import io.selvedge.model.PolicyIntent;
@@ -467,8 +465,7 @@ class DryRunTest {
 
     private List<SignedRecord> records() throws Exception {
         var records = new ArrayList<>(reconciler.published());
-        var trusted =
-                new TrustBundle.Authority(signer.key(), new AuthorityConstraints.Unconstrained());
+        var trusted = signer.key();
         records.add(new OfflineRootKey(root, CLUSTER).trust(1, List.of(trusted)));
         return records;
     }

@@ -192,9 +192,7 @@ class InvitationJoinTest {
         var identity = NodeIdentity.load(temp.resolve("edge1"));
         assertThat(identity.grant()).isEqualTo(grant);
         assertThat(grant.name()).isEqualTo("edge1");
-        assertThat(grant.possession().size())
-                .as("the grant proves possession of both keys")
-                .isPositive();
+
         assertThat(identity.root()).isEqualTo(invitation.root());
         var certificate = handshake(temp.resolve("edge1"), temp.resolve("cloud1"));
         assertThat(certificate.getSubjectAlternativeNames())

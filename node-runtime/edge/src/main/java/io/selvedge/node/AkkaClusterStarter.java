@@ -121,7 +121,7 @@ final class AkkaClusterStarter implements AutoCloseable {
         this.certificate =
                 new NodeCertificateManager(
                         settings.enrollment(),
-                        key -> currentView().trust().isUnconstrained(key),
+                        key -> currentView().trust().isActiveAuthority(key),
                         statusRegistry.problems());
         certificate.checkExpiry();
     }

@@ -47,7 +47,7 @@ public record RevocationReceiver(Supplier<@Nullable View> view, Consumer<SignedR
         }
         if (!record.header().type().equals(RecordType.REVOCATION)
                 || !record.scope().equals(new Scope.Fabric())
-                || !current.trust().isUnconstrained(record.header().writer())
+                || !current.trust().isActiveAuthority(record.header().writer())
                 || !new RecordVerifier().test(record)) {
             return Json.write(
                     ApiResponse.problem(

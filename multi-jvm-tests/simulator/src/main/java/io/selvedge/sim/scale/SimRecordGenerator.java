@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scale;
 
-import io.selvedge.model.AuthorityConstraints.Unconstrained;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
@@ -12,7 +11,6 @@ import io.selvedge.model.FabricDns;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
-import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
@@ -66,7 +64,7 @@ final class SimRecordGenerator {
         for (int node = 0; node < topology.nodes(); node++) {
             keys.add(key());
         }
-        var trust = new Payload.TrustBundle(List.of(new Authority(authority, new Unconstrained())));
+        var trust = new Payload.TrustBundle(List.of(authority));
         add(write(root, fabric("trust"), new Scope.Fabric(), 1, trust));
         publish(fabric("fabric"), new Scope.Fabric(), settings());
         for (int node = 0; node < topology.nodes(); node++) {
@@ -197,7 +195,6 @@ final class SimRecordGenerator {
                 backbone(node),
                 keys.get(node),
                 ikeKey(),
-                Bytes.EMPTY,
                 CloudToEdgeAccess.PODS_ONLY,
                 0);
     }

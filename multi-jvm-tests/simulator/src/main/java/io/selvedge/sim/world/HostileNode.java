@@ -3,7 +3,6 @@
 package io.selvedge.sim.world;
 
 import io.selvedge.model.AddressTranslation;
-import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.ClusterSetAdmission;
@@ -162,7 +161,6 @@ final class HostileNode {
                 grant.backbone(),
                 grant.recordKey(),
                 grant.ikeKey(),
-                Bytes.EMPTY,
                 CloudToEdgeAccess.PODS_ONLY,
                 0);
     }

@@ -2,9 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.model.AuthorityConstraints;
 import io.selvedge.model.Payload.TrustBundle;
-import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
@@ -24,12 +22,7 @@ record SimTrustRoot(RecordPublicKey root, Signer authority, SignedRecord bundle)
     static SimTrustRoot create(FakeSigner signatures, int cluster) {
         var root = signatures.signer(ROOT_KEY_NUMBER + 2 * cluster);
         var authority = signatures.signer(AUTHORITY_KEY_NUMBER + 2 * cluster);
-        var payload =
-                new TrustBundle(
-                        List.of(
-                                new Authority(
-                                        authority.key(),
-                                        new AuthorityConstraints.Unconstrained())));
+        var payload = new TrustBundle(List.of(authority.key()));
         var subject = new Subject(SimCluster.name(cluster), "trust");
         var bundle = root.sign(subject, new Scope.Fabric(), new RecordVersion(1, 1), payload);
         signatures.register(bundle);

@@ -78,7 +78,7 @@ public final class LocalClusterProfileBuilder {
 
     /** Returns the root key of this cluster. */
     public static RecordPublicKey root(View view) {
-        return view.trust().unconstrained().getFirst();
+        return view.trust().activeAuthorities().getFirst();
     }
 
     /**

@@ -33,7 +33,7 @@ public final class StoredClusterSetRecordCheck {
                         record.payload() instanceof ClusterSetMembership
                                 || record.payload() instanceof ClusterSetAdmission)
                 .filter(record ->
-                        view.trust().isUnconstrained(record.header().writer())
+                        view.trust().isActiveAuthority(record.header().writer())
                                 && !view.isRevoked(record.header().writer()))
                 .map(DecodedRecord::payload)
                 .toList();

@@ -3,6 +3,7 @@
 package io.selvedge.authority.files;
 
 import io.selvedge.model.Payload.TrustBundle;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
@@ -21,7 +22,7 @@ public record OfflineRootKey(Signer signer, String cluster) {
      * Signs a trust bundle with the given sequence number. The first bundle of a fabric has number
      * 1, and a higher number supersedes a lower one.
      */
-    public SignedRecord trust(long number, List<TrustBundle.Authority> authorities) {
+    public SignedRecord trust(long number, List<RecordPublicKey> authorities) {
         return signer.sign(
                 new Subject(cluster, "trust"),
                 new Scope.Fabric(),

@@ -3,7 +3,6 @@
 package io.selvedge.authority.files;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.RecordPublicKey;
 import java.io.IOException;
@@ -22,9 +21,8 @@ import org.jspecify.annotations.Nullable;
  * The registered and revoked keys of one node.
  *
  * <p>The file format has these hexadecimal properties: {@code record-key} (32 bytes), {@code
- * ike-key} (DER SubjectPublicKeyInfo), the optional {@code possession} (a proof of possession of
- * both keys, bound to the authority), and {@code revoked} (the node's revoked record keys). Revoked
- * keys remain the node's latest keys until the authority has published the revocation.
+ * ike-key} (DER SubjectPublicKeyInfo), and {@code revoked} (the node's revoked record keys).
+ * Revoked keys remain the node's latest keys until the authority has published the revocation.
  *
  * @param keys the node's latest keys, or null if it has none or their revocation has been published
  */
@@ -60,11 +58,7 @@ public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordPublicKey>
         var text = new StringBuilder();
         if (keys != null) {
             text.append(
-                    "record-key=%s\nike-key=%s\npossession=%s\n"
-                            .formatted(
-                                    keys.recordKey().hex(),
-                                    keys.ikeKey(),
-                                    keys.possession().hex()));
+                    "record-key=%s\nike-key=%s\n".formatted(keys.recordKey().hex(), keys.ikeKey()));
         }
         if (!revoked.isEmpty()) {
             text.append(
@@ -121,10 +115,7 @@ public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordPublicKey>
         } catch (GeneralSecurityException noKey) {
             throw new IllegalArgumentException("ike-key: " + noKey.getMessage(), noKey);
         }
-        return new NodeKeys(
-                RecordPublicKey.ofHex(required(properties, RECORD_KEY)),
-                ike,
-                Bytes.ofHex(properties.getProperty("possession", "").strip()));
+        return new NodeKeys(RecordPublicKey.ofHex(required(properties, RECORD_KEY)), ike);
     }
 
     private static String required(Properties properties, String name) {

@@ -12,12 +12,9 @@ import io.selvedge.authority.OfflineAuthorityRunner;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.OfflineRootKey;
 import io.selvedge.authority.files.RecordSigningKeyFile;
-import io.selvedge.model.AuthorityConstraints;
-import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle;
-import io.selvedge.model.Payload.TrustBundle.Authority;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
@@ -119,21 +116,11 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
      * Returns the public keys of each node, by node name, as listed in the node's currently trusted
      * grant.
      */
-    public SortedMap<String, NodeKeys> registered() throws IOException {
-        var authority = RecordSigningKeyFile.read(location.key()).key();
-        var view = view();
+    public SortedMap<String, NodeKeys> registered() {
         var registered = new TreeMap<String, NodeKeys>();
-        for (var decoded : SignedRecordFilters.decoded(storedRecords)) {
-            var trusted = view.grant(decoded.header().subject());
-            if (trusted != null && trusted.payload().equals(decoded.payload())) {
-                var grant = trusted.payload();
-                // A node's proof that it owns its keys is valid for one authority only. Drop the
-                // proof if another authority issued the grant.
-                boolean sameAuthority = decoded.header().writer().equals(authority);
-                var proof = sameAuthority ? grant.possession() : Bytes.EMPTY;
-                registered.put(
-                        grant.name(), new NodeKeys(grant.recordKey(), grant.ikeKey(), proof));
-            }
+        for (var trusted : view().grants().values()) {
+            var grant = trusted.payload();
+            registered.put(grant.name(), new NodeKeys(grant.recordKey(), grant.ikeKey()));
         }
         return registered;
     }
@@ -202,7 +189,7 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
         requireRoot(root);
         var keys = RecordKeyPair.generate(new SecureRandom());
         var authorities = new ArrayList<>(listedAuthorities());
-        authorities.add(new Authority(keys.recordKey(), new AuthorityConstraints.Unconstrained()));
+        authorities.add(keys.recordKey());
         long number = trust().version().sequence() + 1;
         return new ReplacementKey(
                 keys, new OfflineRootKey(root, location.cluster()).trust(number, authorities));
@@ -264,7 +251,7 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
             throws IOException {
         requireRoot(root);
         var before = view();
-        if (listedAuthorities().stream().noneMatch(one -> one.key().equals(authority))) {
+        if (!listedAuthorities().contains(authority)) {
             throw new IOException(
                     "key %.8s is not an authority of fabric %s; specify one of %s"
                             .formatted(authority, location.cluster(), activeAuthorities(before)));
@@ -340,23 +327,16 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
         return candidates.getFirst();
     }
 
-    /**
-     * Returns the keys of the authorities in the root-signed trust bundle that have unrestricted
-     * permissions and are not revoked.
-     */
+    /** Returns the keys of the authorities in the root-signed trust bundle that are not revoked. */
     private List<RecordPublicKey> activeAuthorities(View view) throws IOException {
-        return listedAuthorities().stream()
-                .filter(one -> one.limits() instanceof AuthorityConstraints.Unconstrained)
-                .map(Authority::key)
-                .filter(key -> !view.isRevoked(key))
-                .toList();
+        return listedAuthorities().stream().filter(key -> !view.isRevoked(key)).toList();
     }
 
     private static String shortened(List<RecordPublicKey> keys) {
         return keys.stream().map("%.8s"::formatted).collect(Collectors.joining(" or "));
     }
 
-    private List<Authority> listedAuthorities() throws IOException {
+    private List<RecordPublicKey> listedAuthorities() throws IOException {
         return trust().decode()
                 .map(decoded -> decoded.payload() instanceof TrustBundle bundle ? bundle : null)
                 .map(TrustBundle::authorities)

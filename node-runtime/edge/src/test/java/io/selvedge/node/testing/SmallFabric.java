@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.testing;
 
-import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudNetwork;
 import io.selvedge.model.CloudToEdgeAccess;
@@ -212,7 +211,6 @@ public final class SmallFabric {
                 new TreeSet<>(),
                 keys.get(node).recordKey(),
                 ikeKeys.get(node).ikeKey(),
-                Bytes.EMPTY,
                 CloudToEdgeAccess.PODS_ONLY,
                 0);
     }
