@@ -67,6 +67,8 @@ cluster:
   # On a host, the ranges from which clusters with overlapping CIDRs get their translated prefixes.
   # [] uses 10.192.0.0/10 and fd5e:1fed::/32.
   translationPool: []
+  # The time after which an offline edge is revoked permanently, such as 30d. "" never revokes.
+  revokeAfterOffline: ""
   # The API server as HOST:PORT. Set it if no kube-proxy serves the 'kubernetes' Service on the
   # host that runs the authority.
   apiServer: ""

@@ -182,6 +182,10 @@ spec:
                 maxItems: 32
                 description: The ranges in which the other clusters of a cluster set may have pods. If not set, the private ranges.
                 items: *cidr
+              revokeAfterOffline:
+                type: string
+                pattern: '^[1-9][0-9]{0,3}[hd]$'
+                description: The time after which an offline edge is revoked permanently, in hours or days, such as 30d. If not set, no edge is revoked automatically.
               translationPool:
                 type: array
                 minItems: 1

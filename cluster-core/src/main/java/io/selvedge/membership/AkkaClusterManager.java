@@ -25,6 +25,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
@@ -172,6 +173,16 @@ public final class AkkaClusterManager implements AutoCloseable {
         return current == null ? List.of() : AkkaClusterMember.seenBy(current.cluster());
     }
 
+    /** Removes nodes from the Akka cluster, without waiting until they are unreachable. */
+    public void down(Set<IpAddress> nodes) {
+        onThread(() -> {
+            var current = running;
+            if (current != null) {
+                current.downOthers(nodes);
+            }
+        });
+    }
+
     /** Returns the mailbox counters, which are shared across restarts of the actor system. */
     public MailboxLimiter mailboxes() {
         return mailboxes;
@@ -276,7 +287,9 @@ public final class AkkaClusterManager implements AutoCloseable {
             return;
         }
         try {
-            var system = ActorSystem.create(guardian(), SYSTEM, mailboxes.setup(config));
+            var system =
+                    ActorSystem.create(
+                            guardian(), SYSTEM, mailboxes.setup(config).and(settings.peers()));
             var current = new RunningActorSystem(system, Cluster.get(system), System.nanoTime());
             // Create Akka's cluster manager actor now. Akka creates it on first use, which would
             // fail if the system were terminating by then.

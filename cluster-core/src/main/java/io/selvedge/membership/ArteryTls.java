@@ -4,15 +4,10 @@ package io.selvedge.membership;
 
 import akka.actor.ActorSystem;
 import akka.remote.artery.tcp.SSLEngineProvider;
-import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.security.cert.CertificateParsingException;
-import java.security.cert.X509Certificate;
-import java.util.Collection;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
@@ -29,16 +24,13 @@ import scala.Option;
 public final class ArteryTls implements SSLEngineProvider {
     private static final Logger LOG = LoggerFactory.getLogger(ArteryTls.class);
 
-    /**
-     * The tag of an IP address among a certificate's subject alternative names (RFC 5280, 4.2.1.6).
-     */
-    private static final int IP_ADDRESS = 7;
-
+    private final ActorSystem system;
     private final ReloadingTlsContext tls;
     private final int maxFrameSize;
     private final Predicate<String> mayForward;
 
     public ArteryTls(ActorSystem system) {
+        this.system = system;
         maxFrameSize =
                 system.settings()
                         .config()
@@ -62,13 +54,13 @@ public final class ArteryTls implements SSLEngineProvider {
 
     @Override
     public SSLEngine createServerSSLEngine(String host, int port) {
-        var engine = TlsContexts.server(tls.get());
         var senders = new ArterySenderParser(maxFrameSize);
-        return new InspectingSslEngine(
-                engine,
-                plain -> {
+        return TlsContexts.server(
+                tls.get(),
+                system,
+                (peer, plain) -> {
                     for (var claimed : senders.read(plain)) {
-                        var authenticated = peer(engine.getSession());
+                        var authenticated = AkkaAddressConverter.of(peer);
                         if (!claimed.equals(authenticated) && !mayForward.test(authenticated)) {
                             LOG.warn(
                                     "closing the Akka connection from {}, which sent a"
@@ -84,26 +76,9 @@ public final class ArteryTls implements SSLEngineProvider {
                 });
     }
 
-    private static String peer(SSLSession session) throws SSLException {
-        try {
-            var names =
-                    ((X509Certificate) session.getPeerCertificates()[0])
-                            .getSubjectAlternativeNames();
-            return Stream.ofNullable(names)
-                    .flatMap(Collection::stream)
-                    .filter(name -> name.getFirst().equals(IP_ADDRESS))
-                    .map(name -> AkkaAddressConverter.of(IpAddress.parse(name.get(1).toString())))
-                    .findFirst()
-                    .orElseThrow(() ->
-                            new SSLException("the peer's certificate contains no fabric address"));
-        } catch (CertificateParsingException unreadable) {
-            throw new SSLException(unreadable);
-        }
-    }
-
     @Override
     public SSLEngine createClientSSLEngine(String host, int port) {
-        return TlsContexts.client(tls.get(), host, port);
+        return TlsContexts.client(tls.get(), system, host, port);
     }
 
     /** Accepts every session, because the TLS handshake has already verified the peer. */

@@ -2,28 +2,50 @@
 // Copyright the Selvedge authors
 package io.selvedge.membership;
 
+import io.selvedge.model.IkeKey;
+import io.selvedge.model.IpAddress;
+import io.selvedge.pki.IkeKeys;
 import java.nio.ByteBuffer;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.util.Collection;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
+import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
 
 /**
- * An {@link SSLEngine} wrapper that passes decrypted data to an inspector before the caller
- * receives the data.
+ * An {@link SSLEngine} wrapper that applies a {@link TlsPeerCheck} to every TLS record, and passes
+ * decrypted data to an inspector before the caller receives the data. A trust manager would not
+ * suffice, because it sees neither established connections nor resumed sessions.
  */
 final class InspectingSslEngine extends SSLEngine {
+    /**
+     * The tag of an IP address among a certificate's subject alternative names (RFC 5280, 4.2.1.6).
+     */
+    private static final int IP_ADDRESS = 7;
+
     private final SSLEngine engine;
+    private final TlsPeerCheck peers;
     private final Inspector inspector;
+
+    /** The authenticated peer, or null during the handshake. */
+    private @Nullable Peer peer;
+
+    private record Peer(IpAddress address, IkeKey key) {}
 
     /** Inspects decrypted data. An inspector closes the connection by throwing an exception. */
     @FunctionalInterface
     interface Inspector {
-        void inspect(ByteBuffer plain) throws SSLException;
+        void inspect(IpAddress peer, ByteBuffer plain) throws SSLException;
     }
 
-    InspectingSslEngine(SSLEngine engine, Inspector inspector) {
+    InspectingSslEngine(SSLEngine engine, TlsPeerCheck peers, Inspector inspector) {
         this.engine = engine;
+        this.peers = peers;
         this.inspector = inspector;
     }
 
@@ -36,16 +58,53 @@ final class InspectingSslEngine extends SSLEngine {
         var plain = to[offset];
         int start = plain.position();
         var result = engine.unwrap(from, plain);
-        plain.position(start);
-        inspector.inspect(plain.slice(start, result.bytesProduced()));
-        plain.position(start + result.bytesProduced());
+        if (result.bytesProduced() > 0 || result.getHandshakeStatus() == HandshakeStatus.FINISHED) {
+            plain.position(start);
+            inspector.inspect(acceptedPeer(), plain.slice(start, result.bytesProduced()));
+            plain.position(start + result.bytesProduced());
+        }
         return result;
     }
 
     @Override
     public SSLEngineResult wrap(ByteBuffer[] from, int offset, int length, ByteBuffer to)
             throws SSLException {
-        return engine.wrap(from, offset, length, to);
+        int start = to.position();
+        var result = engine.wrap(from, offset, length, to);
+        if (result.bytesConsumed() > 0 || result.getHandshakeStatus() == HandshakeStatus.FINISHED) {
+            to.position(start); // Akka sends the content of the buffer even after an exception.
+            var _ = acceptedPeer();
+            to.position(start + result.bytesProduced());
+        }
+        return result;
+    }
+
+    private IpAddress acceptedPeer() throws SSLException {
+        if (peer == null) {
+            peer = peerOf((X509Certificate) engine.getSession().getPeerCertificates()[0]);
+        }
+        if (!peers.accepts(peer.address(), peer.key())) {
+            throw new SSLException(
+                    "the key of node " + peer.address() + " is revoked or has no grant");
+        }
+        return peer.address();
+    }
+
+    private static Peer peerOf(X509Certificate certificate) throws SSLException {
+        try {
+            return Stream.ofNullable(certificate.getSubjectAlternativeNames())
+                    .flatMap(Collection::stream)
+                    .filter(name -> name.getFirst().equals(IP_ADDRESS))
+                    .map(name ->
+                            new Peer(
+                                    IpAddress.parse(name.get(1).toString()),
+                                    IkeKeys.ikeKey(certificate.getPublicKey())))
+                    .findFirst()
+                    .orElseThrow(() ->
+                            new SSLException("the peer's certificate contains no fabric address"));
+        } catch (CertificateParsingException unreadable) {
+            throw new SSLException(unreadable);
+        }
     }
 
     @Override
@@ -114,7 +173,7 @@ final class InspectingSslEngine extends SSLEngine {
     }
 
     @Override
-    public SSLEngineResult.HandshakeStatus getHandshakeStatus() {
+    public HandshakeStatus getHandshakeStatus() {
         return engine.getHandshakeStatus();
     }
 

@@ -14,6 +14,7 @@ import akka.cluster.typed.Down;
 import io.selvedge.model.IpAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -64,6 +65,15 @@ record RunningActorSystem(ActorSystem<?> system, Cluster cluster, long startNano
                 cluster.manager().tell(new Down(member.address()));
             }
         }
+    }
+
+    void downOthers(Set<IpAddress> nodes) {
+        members()
+                .map(Member::address)
+                .filter(member ->
+                        nodes.contains(fabricAddress(member))
+                                && !member.equals(cluster.selfMember().address()))
+                .forEach(member -> cluster.manager().tell(new Down(member)));
     }
 
     static IpAddress fabricAddress(Address node) {

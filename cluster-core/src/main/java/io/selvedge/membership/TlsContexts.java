@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.membership;
 
+import akka.actor.ActorSystem;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
 import java.io.ByteArrayInputStream;
@@ -62,27 +63,35 @@ public final class TlsContexts {
         }
     }
 
-    /** Creates a server-side TLS engine that requires a client certificate. */
-    public static SSLEngine server(SSLContext context) {
+    /**
+     * Creates a server-side TLS engine that requires a client certificate, and applies the {@link
+     * TlsPeerCheck} of the actor system.
+     */
+    public static SSLEngine server(SSLContext context, ActorSystem system) {
+        return server(context, system, (_, _) -> {});
+    }
+
+    static SSLEngine server(
+            SSLContext context, ActorSystem system, InspectingSslEngine.Inspector inspector) {
         var engine = context.createSSLEngine();
         engine.setUseClientMode(false);
         var mutual = tls13Only();
         mutual.setNeedClientAuth(true);
         engine.setSSLParameters(mutual);
-        return engine;
+        return new InspectingSslEngine(engine, TlsPeerCheck.of(system), inspector);
     }
 
     /**
      * Creates a client-side TLS engine that requires the server's certificate to match {@code
-     * host}.
+     * host}, and applies the {@link TlsPeerCheck} of the actor system.
      */
-    public static SSLEngine client(SSLContext context, String host, int port) {
+    public static SSLEngine client(SSLContext context, ActorSystem system, String host, int port) {
         var engine = context.createSSLEngine(host, port);
         engine.setUseClientMode(true);
         var parameters = tls13Only();
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
         engine.setSSLParameters(parameters);
-        return engine;
+        return new InspectingSslEngine(engine, TlsPeerCheck.of(system), (_, _) -> {});
     }
 
     private static KeyStore read(Path file, char[] password)

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.model;
 
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param nodeLabels the labels of each declared node; not part of {@link #nodes}, so that a label
  *     without an effect reaches neither the entities nor the journal
+ * @param revokeAfterOffline the time after which an offline edge is revoked; zero for never
  */
 public record Intent(
         FabricIntent fabric,
@@ -29,7 +31,8 @@ public record Intent(
         SortedMap<String, ServiceIntent> services,
         ClusterSetIntent clusterSet,
         PolicyIntent policies,
-        SortedMap<String, Map<String, String>> nodeLabels) {
+        SortedMap<String, Map<String, String>> nodeLabels,
+        Duration revokeAfterOffline) {
 
     /** The label that marks a node as expected to be offline if its value is {@code true}. */
     private static final String EXPECTED_OFFLINE_LABEL = "selvedge.io/expected-offline";
@@ -52,7 +55,15 @@ public record Intent(
             SortedMap<String, ServiceIntent> services,
             ClusterSetIntent clusterSet,
             PolicyIntent policies) {
-        this(fabric, nodes, communities, services, clusterSet, policies, new TreeMap<>());
+        this(
+                fabric,
+                nodes,
+                communities,
+                services,
+                clusterSet,
+                policies,
+                new TreeMap<>(),
+                Duration.ZERO);
     }
 
     /** Returns the labels of a node, or none if the node is not declared. */
@@ -73,7 +84,8 @@ public record Intent(
 
     /** Returns this intent with the given Communities and cluster set. */
     public Intent with(SortedMap<String, CommunityIntent> others, ClusterSetIntent set) {
-        return new Intent(fabric, nodes, others, services, set, policies, nodeLabels);
+        return new Intent(
+                fabric, nodes, others, services, set, policies, nodeLabels, revokeAfterOffline);
     }
 
     /** Returns this intent without some nodes, which also leave their Communities. */
@@ -100,12 +112,28 @@ public record Intent(
                                         community.name(), members, community.selection()));
             }
         }
-        return new Intent(fabric, remaining, reduced, services, clusterSet, policies, nodeLabels);
+        return new Intent(
+                fabric,
+                remaining,
+                reduced,
+                services,
+                clusterSet,
+                policies,
+                nodeLabels,
+                revokeAfterOffline);
     }
 
     /** Returns this intent with the given network policies. */
     public Intent withPolicies(PolicyIntent other) {
-        return new Intent(fabric, nodes, communities, services, clusterSet, other, nodeLabels);
+        return new Intent(
+                fabric,
+                nodes,
+                communities,
+                services,
+                clusterSet,
+                other,
+                nodeLabels,
+                revokeAfterOffline);
     }
 
     /**
@@ -236,6 +264,14 @@ public record Intent(
 
     /** Returns this intent with the given services. */
     public Intent withServices(SortedMap<String, ServiceIntent> other) {
-        return new Intent(fabric, nodes, communities, other, clusterSet, policies, nodeLabels);
+        return new Intent(
+                fabric,
+                nodes,
+                communities,
+                other,
+                clusterSet,
+                policies,
+                nodeLabels,
+                revokeAfterOffline);
     }
 }

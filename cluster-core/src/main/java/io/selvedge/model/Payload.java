@@ -271,8 +271,13 @@ public sealed interface Payload
     record Revocation(RecordPublicKey revoked, String reason, @Nullable RevokedKeyOwner holder)
             implements Payload {
 
-        /** The node that owned a revoked key, and its fabric address, which is never reused. */
-        public record RevokedKeyOwner(Subject node, String name, IpAddress fabricAddress) {}
+        /**
+         * The node that owned a revoked key, and its fabric address, which no other node gets.
+         *
+         * @param ikeKey the key in the node's certificate, which is revoked too
+         */
+        public record RevokedKeyOwner(
+                Subject node, String name, IpAddress fabricAddress, IkeKey ikeKey) {}
 
         public Revocation(RecordPublicKey revoked, String reason) {
             this(revoked, reason, null);

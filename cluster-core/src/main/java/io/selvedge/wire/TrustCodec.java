@@ -4,6 +4,7 @@ package io.selvedge.wire;
 
 import com.google.protobuf.ByteString;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.IkeKey;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.wire.proto.AuthorityProto;
@@ -21,9 +22,11 @@ final class TrustCodec {
                         .setRevoked(ProtobufFieldConverter.string(revocation.revoked().bytes()))
                         .setReason(revocation.reason());
         if (revocation.holder()
-                instanceof Payload.Revocation.RevokedKeyOwner(var node, var name, var address)) {
+                instanceof
+                Payload.Revocation.RevokedKeyOwner(var node, var name, var address, var key)) {
             proto.setNode(node.toString())
                     .setName(name)
+                    .setIkeKey(ProtobufFieldConverter.string(key.spki()))
                     .setFabricAddress(ProtobufFieldConverter.string(address.bytes()));
         }
         return proto.build();
@@ -40,7 +43,13 @@ final class TrustCodec {
                                 ProtobufFieldConverter.subject("revocation.node", proto.getNode()),
                                 ProtobufFieldConverter.name("revocation.name", proto.getName()),
                                 ProtobufFieldConverter.address(
-                                        "revocation.fabric_address", proto.getFabricAddress())));
+                                        "revocation.fabric_address", proto.getFabricAddress()),
+                                ProtobufFieldConverter.checked(
+                                        "revocation.ike_key",
+                                        () ->
+                                                new IkeKey(
+                                                        ProtobufFieldConverter.bytes(
+                                                                proto.getIkeKey())))));
     }
 
     static TrustBundleProto bundle(Payload.TrustBundle bundle) {

@@ -6,11 +6,9 @@ import static io.selvedge.membership.TestNodes.CLOUD1;
 import static io.selvedge.membership.TestNodes.EDGE1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import akka.actor.ActorSystem;
 import akka.actor.Address;
 import akka.actor.AddressFromURIString;
 import akka.cluster.Cluster;
-import com.typesafe.config.Config;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
@@ -139,21 +137,13 @@ class AkkaClusterConfigTest {
     @Test
     void enablesDowningOnlyOnCloudNodes() throws Exception {
         try (var nodes = new TestNodes(directory)) {
-            assertThat(
-                            isDowningEnabled(
-                                    AkkaClusterConfig.render(
-                                            nodes.cloud(CLOUD1), AkkaClusterComponent.NONE)))
-                    .isTrue();
-            assertThat(
-                            isDowningEnabled(
-                                    AkkaClusterConfig.render(
-                                            nodes.edge(EDGE1), AkkaClusterComponent.NONE)))
-                    .isFalse();
+            assertThat(isDowningEnabled(nodes.cloud(CLOUD1))).isTrue();
+            assertThat(isDowningEnabled(nodes.edge(EDGE1))).isFalse();
         }
     }
 
-    private static boolean isDowningEnabled(Config config) {
-        var system = ActorSystem.create("downing", config);
+    private static boolean isDowningEnabled(AkkaClusterSettings settings) {
+        var system = TestNodes.system(settings);
         try {
             var provider = Cluster.get(system).downingProvider();
             return provider.downingActorProps().isDefined();

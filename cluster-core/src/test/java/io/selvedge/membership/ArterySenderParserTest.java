@@ -39,14 +39,12 @@ class ArterySenderParserTest {
             var local =
                     ActorSystem.create(
                             "selvedge",
-                            mailboxes.setup(
-                                    AkkaClusterConfig.render(
-                                            nodes.cloud(CLOUD1), AkkaClusterComponent.NONE)));
-            var remote =
-                    ActorSystem.create(
-                            "selvedge",
-                            AkkaClusterConfig.render(
-                                    nodes.edge(sender), AkkaClusterComponent.NONE));
+                            mailboxes
+                                    .setup(
+                                            AkkaClusterConfig.render(
+                                                    nodes.cloud(CLOUD1), AkkaClusterComponent.NONE))
+                                    .and(nodes.peers));
+            var remote = TestNodes.system(nodes.edge(sender));
             try {
                 var receiver = new TestKit(local);
                 var to =

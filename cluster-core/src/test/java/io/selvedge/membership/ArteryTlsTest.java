@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import akka.actor.ActorSystem;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.TlsIdentity;
@@ -29,10 +28,7 @@ class ArteryTlsTest {
     void acceptsOnlyTls13() throws Exception {
         try (var nodes = new TestNodes(directory)) {
             var settings = nodes.cloud(CLOUD1);
-            var system =
-                    ActorSystem.create(
-                            "selvedge",
-                            AkkaClusterConfig.render(settings, AkkaClusterComponent.NONE));
+            var system = TestNodes.system(settings);
             try (var old = dial(settings, "TLSv1.2");
                     var newest = dial(settings, "TLSv1.3")) {
                 assertThatThrownBy(old::startHandshake).hasMessageContaining("protocol_version");
@@ -52,10 +48,7 @@ class ArteryTlsTest {
             var other = new CaMismatchDetector(nodes.stores(TestNodes.newAuthority(), EDGE1));
             var endpoint = new InetSocketAddress(CLOUD1.toInetAddress(), settings.port());
             assertThat(other.hasMismatch(endpoint)).as("nothing is listening yet").isFalse();
-            var system =
-                    ActorSystem.create(
-                            "selvedge",
-                            AkkaClusterConfig.render(settings, AkkaClusterComponent.NONE));
+            var system = TestNodes.system(settings);
             try {
                 await().until(() -> other.hasMismatch(endpoint));
                 assertThat(own.hasMismatch(endpoint)).isFalse();
@@ -69,10 +62,7 @@ class ArteryTlsTest {
     void reloadsCertificateWithoutRestart() throws Exception {
         try (var nodes = new TestNodes(directory)) {
             var settings = nodes.cloud(CLOUD1);
-            var system =
-                    ActorSystem.create(
-                            "selvedge",
-                            AkkaClusterConfig.render(settings, AkkaClusterComponent.NONE));
+            var system = TestNodes.system(settings);
             var random = new SecureRandom();
             var keys = IkeKeys.generate(random);
             var longAgo =

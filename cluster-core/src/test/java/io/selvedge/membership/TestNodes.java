@@ -2,7 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.membership;
 
+import akka.actor.ActorSystem;
+import akka.actor.BootstrapSetup;
+import akka.actor.setup.ActorSystemSetup;
 import io.selvedge.model.Backoff;
+import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.IkeKeys;
@@ -16,7 +20,11 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Starts Akka cluster nodes in one JVM. Each node has its own loopback address, and all use the
@@ -44,6 +52,12 @@ final class TestNodes implements AutoCloseable {
 
     final CertificateAuthority authority = newAuthority();
     final int port = freePort();
+
+    /** The keys that all nodes reject. */
+    private final Set<IkeKey> revoked = ConcurrentHashMap.newKeySet();
+
+    final TlsPeerCheck peers = new TlsPeerCheck((_, key) -> !revoked.contains(key));
+    private final Map<TlsStores, IkeKey> keysByStores = new HashMap<>();
     private final Path directory;
     private final List<AkkaClusterManager> managers = new ArrayList<>();
 
@@ -56,7 +70,7 @@ final class TestNodes implements AutoCloseable {
     }
 
     AkkaClusterSettings cloud(IpAddress address) throws IOException {
-        return new AkkaClusterSettings(address, port, true, stores(authority, address));
+        return new AkkaClusterSettings(address, port, true, stores(authority, address), peers);
     }
 
     AkkaClusterSettings edge(IpAddress address) throws IOException {
@@ -64,7 +78,7 @@ final class TestNodes implements AutoCloseable {
     }
 
     AkkaClusterSettings edge(IpAddress address, TlsStores stores) {
-        return new AkkaClusterSettings(address, port, false, stores);
+        return new AkkaClusterSettings(address, port, false, stores, peers);
     }
 
     TlsStores stores(CertificateAuthority issuer, IpAddress certifiedAddress) throws IOException {
@@ -72,7 +86,22 @@ final class TestNodes implements AutoCloseable {
         var holder = new CertificateAuthority.CertificateSubject("test", "node", certifiedAddress);
         var certificate = issuer.issue(holder, keys.ikeKey(), ISSUED, RANDOM);
         var identity = new TlsIdentity(keys.privateKey(), certificate, issuer.certificate());
-        return TlsStores.write(Files.createTempDirectory(directory, "node"), identity, RANDOM);
+        var stores =
+                TlsStores.write(Files.createTempDirectory(directory, "node"), identity, RANDOM);
+        keysByStores.put(stores, keys.ikeKey());
+        return stores;
+    }
+
+    void revoke(TlsStores stores) {
+        revoked.add(keysByStores.get(stores));
+    }
+
+    /** Starts an actor system without a manager. */
+    static ActorSystem system(AkkaClusterSettings settings) {
+        var config = AkkaClusterConfig.render(settings, AkkaClusterComponent.NONE);
+        return ActorSystem.create(
+                "selvedge",
+                ActorSystemSetup.create(BootstrapSetup.create(config), settings.peers()));
     }
 
     AkkaClusterManager start(AkkaClusterSettings settings) {

@@ -38,17 +38,14 @@ public record SiteOutages(FabricStatus status, Map<String, Map<String, Instant>>
 
     private static final int MAX_LISTED_NODES = 5;
 
-    /**
-     * Returns the commands that bring the Site entities up to date.
-     *
-     * @param connectors the names of the running connectors; the last reports of others are stale
-     * @param lost the time at which each unreached node was lost, which this method updates; the
-     *     reports alone do not suffice, because their times change with the diagnosed cause
-     */
-    public List<CommandEnvelope> changes(
-            Set<String> connectors, Map<String, Instant> lost, Instant now) {
+    /** Returns the names of the nodes that any of the given running connectors reaches. */
+    public Set<String> reached(Set<String> connectors) {
+        return reached(connectors, new HashMap<>());
+    }
+
+    /** Also puts the time of each node's latest failed tunnel into {@code failed}. */
+    private Set<String> reached(Set<String> connectors, Map<String, Instant> failed) {
         var reached = new HashSet<String>();
-        var failed = new HashMap<String, Instant>();
         for (var tunnel : status.tunnels()) {
             for (var end : tunnel.ends()) {
                 var peer = end.reporter().equals(tunnel.low()) ? tunnel.high() : tunnel.low();
@@ -69,6 +66,20 @@ public record SiteOutages(FabricStatus status, Map<String, Map<String, Instant>>
                 }
             }
         }
+        return reached;
+    }
+
+    /**
+     * Returns the commands that bring the Site entities up to date.
+     *
+     * @param connectors the names of the running connectors; the last reports of others are stale
+     * @param lost the time at which each unreached node was lost, which this method updates; the
+     *     reports alone do not suffice, because their times change with the diagnosed cause
+     */
+    public List<CommandEnvelope> changes(
+            Set<String> connectors, Map<String, Instant> lost, Instant now) {
+        var failed = new HashMap<String, Instant>();
+        var reached = reached(connectors, failed);
         failed.keySet().removeAll(reached);
         lost.keySet().retainAll(failed.keySet());
         failed.forEach(lost::putIfAbsent);

@@ -44,7 +44,8 @@ final class GrantPublisher {
             case Removed _ -> {
                 if (published.payload(RecordType.NODE_GRANT, node) instanceof NodeGrant last) {
                     var holder =
-                            new Revocation.RevokedKeyOwner(node, last.name(), last.fabricAddress());
+                            new Revocation.RevokedKeyOwner(
+                                    node, last.name(), last.fabricAddress(), last.ikeKey());
                     publication.revoke(Revocation.ofNode(last.recordKey(), holder));
                 }
             }

@@ -23,7 +23,9 @@ public final class ProvisionalRevocation {
 
     /** Revokes the key in a node's grant. Every cloud node produces the same bytes. */
     public static SignedRecord sign(Signer authority, Subject node, NodeGrant grant) {
-        var owner = new Revocation.RevokedKeyOwner(node, grant.name(), grant.fabricAddress());
+        var owner =
+                new Revocation.RevokedKeyOwner(
+                        node, grant.name(), grant.fabricAddress(), grant.ikeKey());
         var key =
                 new Subject(
                         node.cluster(), RecordBatchBuilder.KEY_PREFIX + grant.recordKey().hex());

@@ -19,6 +19,7 @@ import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.AkkaClusterMember;
 import io.selvedge.membership.AkkaClusterSettings;
 import io.selvedge.membership.AkkaClusterTimings;
+import io.selvedge.membership.TlsPeerCheck;
 import io.selvedge.model.IpAddress;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -44,7 +45,11 @@ public final class CloudNode {
         this.sharding = sharding;
         var settings =
                 new AkkaClusterSettings(
-                        location.address(), location.port(), true, location.stores());
+                        location.address(),
+                        location.port(),
+                        true,
+                        location.stores(),
+                        new TlsPeerCheck((_, _) -> true));
         this.clusterManager =
                 AkkaClusterManager.start(
                         settings, AkkaClusterTimings.defaults(), new PartitionableSharding());

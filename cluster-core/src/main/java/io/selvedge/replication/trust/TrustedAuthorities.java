@@ -3,6 +3,7 @@
 package io.selvedge.replication.trust;
 
 import io.selvedge.model.ClusterSetMembership;
+import io.selvedge.model.IkeKey;
 import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.FabricSettings;
@@ -14,6 +15,7 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.Scope;
 import io.selvedge.replication.record.DecodedRecord;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -41,6 +43,7 @@ public final class TrustedAuthorities {
     private final RecordPublicKey root;
     private final SortedSet<RecordPublicKey> authorities = new TreeSet<>();
     private final SortedSet<RecordPublicKey> revoked = new TreeSet<>();
+    private final Set<IkeKey> revokedIkeKeys = new HashSet<>();
 
     private TrustedAuthorities(RecordPublicKey root) {
         this.root = root;
@@ -97,6 +100,10 @@ public final class TrustedAuthorities {
         return key.equals(root) || authorities.contains(key);
     }
 
+    boolean isRevoked(IkeKey key) {
+        return revokedIkeKeys.contains(key);
+    }
+
     boolean isRevoked(RecordPublicKey key) {
         return revoked.contains(key);
     }
@@ -148,6 +155,9 @@ public final class TrustedAuthorities {
                 && isAuthority(record.header().writer())) {
             revoked.addAll(RevokedKeyExtractor.keys(record, payload));
             revoked.remove(root);
+            if (payload.holder() != null) {
+                revokedIkeKeys.add(payload.holder().ikeKey());
+            }
         }
     }
 
@@ -156,7 +166,8 @@ public final class TrustedAuthorities {
         return other instanceof TrustedAuthorities that
                 && root.equals(that.root)
                 && authorities.equals(that.authorities)
-                && revoked.equals(that.revoked);
+                && revoked.equals(that.revoked)
+                && revokedIkeKeys.equals(that.revokedIkeKeys);
     }
 
     @Override

@@ -3,6 +3,7 @@
 package io.selvedge.replication.trust;
 
 import io.selvedge.model.Cidr;
+import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.NatMapping;
@@ -376,6 +377,32 @@ public final class View {
     /** Returns whether the prefix contains a fabric address or a pod address of any grant. */
     public boolean usesAddressesIn(Cidr prefix) {
         return grants.usesAddressesIn(prefix);
+    }
+
+    /**
+     * Returns whether a node may use TLS with the holder of a certificate from the fabric's CA. The
+     * key must not be revoked, and must match the grant for the address. Only an edge accepts a
+     * peer without a grant, because an edge does not store all grants.
+     */
+    public boolean acceptsTlsPeer(NodeGrant self, IpAddress address, IkeKey key) {
+        var node = nodeAt(address);
+        var grant = node == null ? null : grant(node);
+        return !trust.isRevoked(key)
+                && (grant == null ? self.isEdge() : grant.payload().ikeKey().equals(key));
+    }
+
+    /** Returns the addresses of the nodes of an earlier view that TLS no longer accepts. */
+    public Set<IpAddress> rejectedSince(View before, NodeGrant self) {
+        var rejected = new HashSet<IpAddress>();
+        for (var node : grants.changedSince(before.grants)) {
+            var old = before.grant(node);
+            if (old != null
+                    && !acceptsTlsPeer(
+                            self, old.payload().fabricAddress(), old.payload().ikeKey())) {
+                rejected.add(old.payload().fabricAddress());
+            }
+        }
+        return rejected;
     }
 
     /** Returns the node whose trusted grant has this record key, or null. */

@@ -71,10 +71,23 @@ class LanIT extends SharedDemoLab {
         LabUnderTest.awaitAnswered(communityPings, TIMEOUT);
         communityPings.forEach(Pinger::close);
 
+        var address = fabric.lab().fabric().member("edge5").fabricAddress();
+        assertThat(Await.until(LONG_TIMEOUT, () -> akkaMembersOfSite().contains(address + ":")))
+                .as("edge5 joins the Akka cluster of its site")
+                .isTrue();
+
         fabric.lab().cut(NetworkPartition.of("edge5", null));
         assertThat(selvedge("revoke", "--yes", "edge5"))
                 .containsPattern("revoked key \\w+ of edge5");
         assertThat(Await.until(TIMEOUT, () -> peersOf("edge5").isEmpty())).isTrue();
+        assertThat(Await.until(LONG_TIMEOUT, () -> !akkaMembersOfSite().contains(address + ":")))
+                .as("the revoked node leaves the Akka cluster")
+                .isTrue();
+        for (var node : List.of("cloud1", "edge1", "edge2")) {
+            assertThat(fabric.run(node, "ss", "-Htn", "state", "established", "dst", address))
+                    .as("the connections of %s", node)
+                    .isBlank();
+        }
         fabric.lab().healAll();
         var pings = List.of(fabric.ping("edge5", "edge1"), fabric.ping("edge4", "edge5"));
         fabric.lab().process("edge5").kill();
@@ -109,6 +122,10 @@ class LanIT extends SharedDemoLab {
     }
 
     /** Returns the nodes that have a tunnel to the given peer. */
+    private static String akkaMembersOfSite() {
+        return String.valueOf(fabric.lab().requireStatus("edge1").document().get("members"));
+    }
+
     private static List<String> peersOf(String peer) {
         return fabric.lab().topology().nodes().stream()
                 .map(LabTopology.Node::name)

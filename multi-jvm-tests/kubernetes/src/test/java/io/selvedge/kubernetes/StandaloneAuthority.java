@@ -15,6 +15,7 @@ import io.selvedge.enrollment.RootKeyDirectory;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.AkkaClusterSettings;
 import io.selvedge.membership.AkkaClusterTimings;
+import io.selvedge.membership.TlsPeerCheck;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordSlot;
@@ -98,7 +99,11 @@ final class StandaloneAuthority implements AutoCloseable {
         var address = IpAddress.parse("127.0.84.1");
         var clusterSettings =
                 new AkkaClusterSettings(
-                        address, settings.clusterPort(), true, TlsStores.in(settings.enrollment()));
+                        address,
+                        settings.clusterPort(),
+                        true,
+                        TlsStores.in(settings.enrollment()),
+                        new TlsPeerCheck((_, _) -> true));
         akkaCluster =
                 AkkaClusterManager.start(
                         clusterSettings, AkkaClusterTimings.defaults(), authority.component());

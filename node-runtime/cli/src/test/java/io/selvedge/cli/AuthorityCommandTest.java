@@ -133,7 +133,8 @@ class AuthorityCommandTest {
                                         new Revocation.RevokedKeyOwner(
                                                 new Subject(CLUSTER, "uid-3"),
                                                 "edge3",
-                                                IpAddress.parse("100.64.200.3")))));
+                                                IpAddress.parse("100.64.200.3"),
+                                                IkeKeys.generate(RANDOM).ikeKey()))));
         store("connector-later", stored);
 
         rebuild("first", "connector-later");

@@ -114,7 +114,8 @@ public final class AuthorityApi implements AkkaClusterComponent {
     CompletionStage<ServerBinding> bind(ActorSystem system) {
         return Http.get(system)
                 .newServerAt(address.toString(), port)
-                .enableHttps(ConnectionContext.httpsServer(() -> TlsContexts.server(tls.get())))
+                .enableHttps(
+                        ConnectionContext.httpsServer(() -> TlsContexts.server(tls.get(), system)))
                 .bind((HttpRequest request) -> answer(system, request))
                 .thenApply(binding -> binding.addToCoordinatedShutdown(SHUTDOWN_TIMEOUT, system));
     }

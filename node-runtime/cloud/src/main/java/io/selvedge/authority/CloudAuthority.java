@@ -56,11 +56,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -87,6 +89,7 @@ public final class CloudAuthority implements NodeAuthority {
     private final @Nullable IntentController controller;
     private final List<Thread> backgroundThreads = new CopyOnWriteArrayList<>();
     private volatile OfflineEdges offline = OfflineEdges.NONE;
+    private volatile BiConsumer<OfflineEdges, Set<String>> revoker = (_, _) -> {};
 
     private CloudAuthority(
             Journal journal,
@@ -249,7 +252,8 @@ public final class CloudAuthority implements NodeAuthority {
                                 records.view(),
                                 controller::intent,
                                 api.lastSeen(),
-                                edges -> authority.offline = edges));
+                                edges -> authority.offline = edges,
+                                (edges, reached) -> authority.revoker.accept(edges, reached)));
             }
             return authority;
         } catch (JournalException failure) {
@@ -409,6 +413,14 @@ public final class CloudAuthority implements NodeAuthority {
         if (controller != null) {
             controller.updateDerivedServices(request);
         }
+    }
+
+    /**
+     * Sets the receiver of the current outages and of the names of the nodes that the cloud
+     * reaches. It is called about once a minute or more often, but only while the authority works.
+     */
+    public void setOfflineEdgeRevoker(BiConsumer<OfflineEdges, Set<String>> receiver) {
+        revoker = receiver;
     }
 
     /** Offers the console to the pod for viewers, through sockets in a directory. */

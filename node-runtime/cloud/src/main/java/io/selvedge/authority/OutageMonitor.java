@@ -5,14 +5,20 @@ package io.selvedge.authority;
 import io.selvedge.actors.audit.JdbcAuditTrail;
 import io.selvedge.actors.audit.SiteOutages;
 import io.selvedge.actors.behavior.EntityClient;
+import io.selvedge.actors.entity.CommandEnvelope;
+import io.selvedge.actors.site.SiteCommand;
+import io.selvedge.actors.site.SiteEvent.Status;
 import io.selvedge.model.Intent;
 import io.selvedge.node.status.OfflineEdges;
 import io.selvedge.replication.trust.View;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -24,6 +30,7 @@ import org.slf4j.LoggerFactory;
  * Writes the outages of sites to the audit log while they last. Runs until interrupted.
  *
  * @param lastSeen supplies the time of each node's last response, by name
+ * @param revoker see {@link CloudAuthority#setOfflineEdgeRevoker}
  */
 record OutageMonitor(
         JdbcAuditTrail trail,
@@ -31,7 +38,8 @@ record OutageMonitor(
         Supplier<View> view,
         Supplier<@Nullable Intent> intent,
         Supplier<Map<String, Instant>> lastSeen,
-        Consumer<OfflineEdges> listener)
+        Consumer<OfflineEdges> listener,
+        BiConsumer<OfflineEdges, Set<String>> revoker)
         implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(OutageMonitor.class);
     private static final Duration MIN_INTERVAL = Duration.ofSeconds(10);
@@ -69,16 +77,19 @@ record OutageMonitor(
         if (desired == null) {
             return MIN_INTERVAL;
         }
-        var seen = lastSeen.get();
+        var responding = new HashSet<String>();
+        lastSeen.get()
+                .forEach((name, time) -> {
+                    if (time.plus(SiteOutages.DELAY).isAfter(now)) {
+                        responding.add(name);
+                    }
+                });
         var connectors = new HashMap<String, String>();
         view.get()
                 .cloudGrants()
                 .forEach((id, grant) -> {
                     var name = grant.payload().name();
-                    if (grant.payload().isConnector()
-                            && seen.getOrDefault(name, Instant.EPOCH)
-                                    .plus(SiteOutages.DELAY)
-                                    .isAfter(now)) {
+                    if (grant.payload().isConnector() && responding.contains(name)) {
                         connectors.put(name, id.toString());
                     }
                 });
@@ -90,9 +101,20 @@ record OutageMonitor(
                 desired.nodes().keySet().stream()
                         .filter(desired::isExpectedOffline)
                         .collect(Collectors.toSet());
-        listener.accept(new OfflineEdges(since, expected));
+        var offline = new OfflineEdges(since, expected);
+        listener.accept(offline);
         var changes = outages.changes(connectors.keySet(), lost, now);
         changes.forEach(change -> entities.send(change).toCompletableFuture().join());
+        if (desired.revokeAfterOffline().isPositive() && !since.isEmpty()) {
+            // The outages are stale while the entities are down. This command then fails, and
+            // otherwise changes nothing.
+            var site = outages.recorded().keySet().iterator().next();
+            var nothing = new SiteCommand.Observe(Status.ONLINE, List.of(), false, now);
+            entities.send(new CommandEnvelope(site, nothing)).toCompletableFuture().join();
+        }
+        var reached = new HashSet<>(outages.reached(connectors.keySet()));
+        reached.addAll(responding);
+        revoker.accept(offline, reached);
         var shortest = changes.isEmpty() ? MIN_INTERVAL : PROJECTION_DELAY;
         return Duration.ofMillis(Math.clamp(pause, shortest.toMillis(), MAX_INTERVAL.toMillis()));
     }

@@ -21,7 +21,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,7 +88,9 @@ public final class AkkaClusterBootstrap implements AkkaClusterComponent {
             ContactPointDiscovery.of(system)
                     .setSearch(new AkkaClusterDiscovery(system, endpoint.address(), peers, claim));
             Http.get(system)
-                    .setDefaultClientHttpsContext(ConnectionContext.httpsClient(this::client));
+                    .setDefaultClientHttpsContext(
+                            ConnectionContext.httpsClient((host, port) ->
+                                    TlsContexts.client(endpoint.tls().get(), system, host, port)));
             var _ = routes(system); // Building the routes makes Akka probe the contact points over
             // TLS.
             ClusterBootstrap.get(system).start();
@@ -110,9 +111,5 @@ public final class AkkaClusterBootstrap implements AkkaClusterComponent {
             routes = new Routes(system, all.handler(system));
         }
         return routes.handler();
-    }
-
-    private SSLEngine client(String host, Object port) {
-        return TlsContexts.client(endpoint.tls().get(), host, (Integer) port);
     }
 }

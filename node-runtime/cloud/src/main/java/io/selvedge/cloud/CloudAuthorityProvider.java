@@ -27,6 +27,7 @@ import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 
 /**
  * Starts a {@link CloudAuthority} and its background tasks. Any node that has this module on its
@@ -82,6 +83,13 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
             authority.runInBackground(
                     "token-join",
                     new TokenJoinServer(tokens, enrollment, node, host, authority::intent));
+            var revoker = new OfflineEdgeRevoker(enrollment, host.problems(), System::nanoTime);
+            authority.setOfflineEdgeRevoker((offline, reached) ->
+                    revoker.update(
+                            Objects.requireNonNull(authority.intent()).revokeAfterOffline(),
+                            host.view().get(),
+                            offline,
+                            reached));
             var kubernetes =
                     cluster == null
                             ? null

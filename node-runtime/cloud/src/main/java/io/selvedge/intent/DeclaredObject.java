@@ -15,6 +15,7 @@ import io.selvedge.model.NodeSelection;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.Role;
 import io.selvedge.model.ServiceSpec;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
@@ -211,6 +212,7 @@ public sealed interface DeclaredObject {
             FabricDns dns,
             String zone,
             String region,
+            Duration revokeAfterOffline,
             boolean enforcesPolicies,
             boolean fromKubernetes,
             ManifestJson manifest)
@@ -240,6 +242,7 @@ public sealed interface DeclaredObject {
                     dns,
                     zone,
                     region,
+                    revokeAfterOffline,
                     enforcesPolicies,
                     fabricCidr == null ? null : fabricCidr.value(),
                     connectors.stream().map(Connector::content).collect(Collectors.toSet()));

@@ -290,7 +290,8 @@ final class IncrementalTopologyAssembly {
                 intent.services(),
                 clusterSet,
                 intent.policies(),
-                labels);
+                labels,
+                intent.revokeAfterOffline());
     }
 
     private List<Cidr> podCidrs(@Nullable DeclaredObject object) {

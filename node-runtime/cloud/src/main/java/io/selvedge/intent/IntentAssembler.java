@@ -401,7 +401,8 @@ public final class IntentAssembler {
                         services,
                         clusterSet,
                         PolicyIntent.EMPTY,
-                        labels),
+                        labels,
+                        fabric.revokeAfterOffline()),
                 objects.errors(),
                 objects.toLastGood());
     }

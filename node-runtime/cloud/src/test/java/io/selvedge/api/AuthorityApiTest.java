@@ -7,17 +7,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import akka.actor.ActorSystem;
+import akka.actor.BootstrapSetup;
+import akka.actor.setup.ActorSystemSetup;
 import akka.http.javadsl.server.Directives;
 import akka.testkit.javadsl.TestKit;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.membership.TlsContexts;
+import io.selvedge.membership.TlsPeerCheck;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.TlsIdentity;
+import java.io.DataInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -33,6 +39,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -54,6 +62,7 @@ class AuthorityApiTest {
     @TempDir private Path directory;
     private final SecureRandom random = new SecureRandom();
     private final CertificateAuthority ca = CertificateAuthority.create("test", TODAY, random);
+    private final Set<IpAddress> revoked = ConcurrentHashMap.newKeySet();
     private ActorSystem system;
 
     @BeforeEach
@@ -61,11 +70,14 @@ class AuthorityApiTest {
         system =
                 ActorSystem.create(
                         "api",
-                        ConfigFactory.parseString("akka.loglevel = WARNING")
-                                .withFallback(
-                                        ConfigFactory.parseResources(
-                                                AuthorityApi.class, "api.conf"))
-                                .withFallback(ConfigFactory.load()));
+                        ActorSystemSetup.create(
+                                new TlsPeerCheck((address, _) -> !revoked.contains(address)),
+                                BootstrapSetup.create(
+                                        ConfigFactory.parseString("akka.loglevel = WARNING")
+                                                .withFallback(
+                                                        ConfigFactory.parseResources(
+                                                                AuthorityApi.class, "api.conf"))
+                                                .withFallback(ConfigFactory.load()))));
     }
 
     @AfterEach
@@ -87,6 +99,31 @@ class AuthorityApiTest {
         var uri = serve(tls(ca, "cloud1", SERVER)).resolve("/management/alive");
         assertThat(get(uri, tls(ca, "cloud2", CLIENT)).body()).isEqualTo("managed");
         assertThat(get(uri, tls(ca, "edge1", CLIENT)).statusCode()).isEqualTo(403);
+    }
+
+    @Test
+    void closesConnectionOfRevokedNodeAndRejectsItsResumedSession() throws Exception {
+        var uri = serve(tls(ca, "cloud1", SERVER));
+        var client = tls(ca, "cloud2", CLIENT);
+        var request =
+                "GET /management/alive HTTP/1.1\r\nHost: %s\r\n\r\n"
+                        .formatted(SERVER)
+                        .getBytes(US_ASCII);
+        try (var socket = client.getSocketFactory().createSocket(uri.getHost(), uri.getPort())) {
+            socket.setSoTimeout(10_000);
+            socket.getOutputStream().write(request);
+            var answer = new StringBuilder();
+            while (!answer.toString().endsWith("managed")) {
+                answer.append((char) socket.getInputStream().readNBytes(1)[0]);
+            }
+            revoked.add(CLIENT);
+            socket.getOutputStream().write(request);
+            // The server closes or resets the connection, without a response or a timeout.
+            assertThatThrownBy(new DataInputStream(socket.getInputStream())::readByte)
+                    .isInstanceOfAny(EOFException.class, SocketException.class);
+        }
+        assertThatThrownBy(() -> get(uri, client)).isInstanceOf(IOException.class);
+        assertThat(get(uri, tls(ca, "cloud3", SERVER)).statusCode()).isEqualTo(200);
     }
 
     @Test

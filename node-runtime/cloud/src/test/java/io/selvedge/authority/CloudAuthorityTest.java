@@ -17,6 +17,7 @@ import io.selvedge.membership.AkkaClusterSettings;
 import io.selvedge.membership.AkkaClusterTimings;
 import io.selvedge.membership.RemoteQueryService;
 import io.selvedge.membership.TlsContexts;
+import io.selvedge.membership.TlsPeerCheck;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.IpAddress;
@@ -314,7 +315,10 @@ class CloudAuthorityTest {
             IpAddress address, TlsStores own, AkkaClusterComponent component) {
 
         return AkkaClusterManager.start(
-                new AkkaClusterSettings(address, clusterPort, true, own), TIMINGS, component);
+                new AkkaClusterSettings(
+                        address, clusterPort, true, own, new TlsPeerCheck((_, _) -> true)),
+                TIMINGS,
+                component);
     }
 
     private RecordLookup recordLookup(Set<SignedRecord> fabric) {

@@ -12,6 +12,7 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.AkkaClusterSettings;
 import io.selvedge.membership.AkkaClusterTimings;
+import io.selvedge.membership.TlsPeerCheck;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.IpAddress;
@@ -263,7 +264,9 @@ class DatabaseOutageTest {
     }
 
     private AkkaClusterManager startManager(CloudAuthority authority) throws IOException {
-        var settings = new AkkaClusterSettings(ADDRESS, freePort(), true, stores());
+        var settings =
+                new AkkaClusterSettings(
+                        ADDRESS, freePort(), true, stores(), new TlsPeerCheck((_, _) -> true));
         var manager =
                 AkkaClusterManager.start(
                         settings, AkkaClusterTimings.defaults(), authority.component());

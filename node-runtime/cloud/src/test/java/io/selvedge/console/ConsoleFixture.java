@@ -187,7 +187,8 @@ final class ConsoleFixture implements AutoCloseable {
                         new TreeMap<>(),
                         ClusterSetIntent.NONE,
                         policies,
-                        new TreeMap<>(labels));
+                        new TreeMap<>(labels),
+                        Duration.ZERO);
     }
 
     void advance(Duration time) {

@@ -377,11 +377,17 @@ class InvitationJoinTest {
         var published = published();
         var view = view(published);
         assertThat(view.isRevoked(before.signer().key())).isTrue();
+        var old = before.grant();
+        assertThat(view.acceptsTlsPeer(old, old.fabricAddress(), old.ikeKey()))
+                .as("an edge accepts the revoked key")
+                .isFalse();
         assertThat(view.grants().values()).noneMatch(one -> one.payload().name().equals("edge4"));
         assertThat(stage("edge4", published)).isEqualTo(NodeInventoryEntry.Stage.REVOKED);
         assertThat(enrollment.revoke("edge4")).as("revoking a second time").isNull();
 
         var grant = join(invite("edge4"), "again");
+        assertThat(view(published()).acceptsTlsPeer(old, old.fabricAddress(), grant.ikeKey()))
+                .isTrue();
 
         assertThat(grant.recordKey()).isNotEqualTo(before.signer().key());
         assertThat(grant.fabricAddress()).isEqualTo(before.grant().fabricAddress());

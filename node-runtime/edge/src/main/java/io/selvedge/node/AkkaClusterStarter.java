@@ -11,6 +11,7 @@ import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.AkkaClusterSettings;
 import io.selvedge.membership.AkkaClusterTimings;
 import io.selvedge.membership.RemoteQueryService;
+import io.selvedge.membership.TlsPeerCheck;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.IpAddress;
@@ -187,9 +188,7 @@ final class AkkaClusterStarter implements AutoCloseable {
                 .name("reconnect")
                 .start(() -> {
                     try {
-                        new StalledConnectionAborter(
-                                        new CommandRunner(List.of()), settings.clusterPort())
-                                .abort(addresses);
+                        aborter().abort(addresses);
                     } catch (IOException failed) {
                         LOG.info(
                                 "failed to reset stalled connections to {}, so"
@@ -238,10 +237,15 @@ final class AkkaClusterStarter implements AutoCloseable {
      * the authority's journal.
      */
     synchronized void update(View view, ActorRef<NodeGuardian.Message> guardian) {
+        var before = latest;
         latest = view;
         var running = clusterManager;
         if (running != null) {
             updateSeeds(running, view);
+            // A node that is revoked itself must not remove the other members.
+            if (before != null && view.grant(identity.subject()) != null) {
+                disconnect(running, view.rejectedSince(before, identity.grant()));
+            }
         } else if (component != null) {
             start(component); // Retry, because the TLS key could not be read earlier.
         } else if (startThread == null) {
@@ -251,6 +255,29 @@ final class AkkaClusterStarter implements AutoCloseable {
                             .name("cluster-start")
                             .start(cloud ? () -> open(guardian) : this::join);
         }
+    }
+
+    /** Removes rejected nodes from the Akka cluster, and ends their connections even if idle. */
+    private void disconnect(AkkaClusterManager running, Set<IpAddress> rejected) {
+        if (rejected.isEmpty()) {
+            return;
+        }
+        running.down(rejected);
+        Thread.ofVirtual()
+                .name("disconnect")
+                .start(() -> {
+                    try {
+                        aborter().abortAll(rejected);
+                    } catch (IOException failed) {
+                        LOG.info(
+                                "the idle connections of revoked nodes remain until their next use: {}",
+                                failed.getMessage());
+                    }
+                });
+    }
+
+    private StalledConnectionAborter aborter() {
+        return new StalledConnectionAborter(new CommandRunner(List.of()), settings.clusterPort());
     }
 
     private void updateSeeds(AkkaClusterManager running, View view) {
@@ -378,7 +405,11 @@ final class AkkaClusterStarter implements AutoCloseable {
                                     identity.grant().fabricAddress(),
                                     settings.clusterPort(),
                                     identity.grant().hasAuthority(),
-                                    stores),
+                                    stores,
+                                    new TlsPeerCheck((address, key) ->
+                                            currentView()
+                                                    .acceptsTlsPeer(
+                                                            identity.grant(), address, key))),
                             AkkaClusterTimings.defaults(),
                             component);
             clusterManager = started;

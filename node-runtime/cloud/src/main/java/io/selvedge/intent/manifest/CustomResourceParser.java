@@ -13,6 +13,7 @@ import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.Intent.PodPool;
 import io.selvedge.model.NodeSelection;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -207,6 +208,7 @@ final class CustomResourceParser {
                                         "networkPolicy",
                                         "zone",
                                         "region",
+                                        "revokeAfterOffline",
                                         "workloads",
                                         "connectorPort",
                                         "connectorTCPPort",
@@ -265,9 +267,25 @@ final class CustomResourceParser {
                 FabricDnsParser.parse(spec.find("dns")),
                 topology(spec.find("zone")),
                 topology(spec.find("region")),
+                offlineLimit(spec.find("revokeAfterOffline")),
                 policies == null || policies.allowOnly(Set.of("enabled")).flag("enabled", true),
                 fromKubernetes,
                 document.usedManifest());
+    }
+
+    /** Accepts no minutes, because a user who means months by "6m" would lose nodes permanently. */
+    private static Duration offlineLimit(@Nullable YamlField field) throws ManifestException {
+        if (field == null) {
+            return Duration.ZERO;
+        }
+        var text = field.isText() ? field.text() : "";
+        if (!text.matches("[1-9]\\d{0,3}[hd]")) {
+            throw field.fault(
+                    "must be from 1 to 9999 hours or days",
+                    "use a value such as 72h or 30d, or omit the field");
+        }
+        long count = Long.parseLong(text.substring(0, text.length() - 1));
+        return text.endsWith("h") ? Duration.ofHours(count) : Duration.ofDays(count);
     }
 
     private static String topology(@Nullable YamlField field) throws ManifestException {

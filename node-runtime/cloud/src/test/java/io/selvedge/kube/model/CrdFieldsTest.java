@@ -48,6 +48,7 @@ class CrdFieldsTest {
               zone: pudong
               region: east
               nodeCIDRs: { cloud: [10.0.0.0/24], edges: [192.168.0.0/16] }
+              revokeAfterOffline: 30d
               remoteCIDRs: [11.0.0.0/8, 10.0.0.0/8]
               translationPool: [10.128.0.0/10]
               connectors: [{ node: cloud1, publicAddresses: [203.0.113.2], drain: true }]

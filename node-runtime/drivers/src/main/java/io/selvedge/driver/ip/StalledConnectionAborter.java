@@ -21,13 +21,13 @@ public record StalledConnectionAborter(CommandRunner commands, int port) {
      */
     private static final int MIN_RETRANSMITS = 4;
 
-    /**
-     * Matches a line of ss(8) output. The groups are the local port, the remote address and the
-     * retransmission count.
-     */
+    /** Matches the local port and the remote address in a line of ss(8) output. */
+    private static final Pattern SS_PEER =
+            Pattern.compile(":(\\d+) +\\[?(?:::ffff:)?([0-9a-f.:]+?)]?:\\d+(?!\\S)");
+
+    /** Matches like {@link #SS_PEER}, with the retransmission count as the third group. */
     private static final Pattern SS_LINE =
-            Pattern.compile(
-                    ":(\\d+) +\\[?(?:::ffff:)?([0-9a-f.:]+?)]?:\\d+ +timer:\\(on,[^,]*,(\\d+)\\)");
+            Pattern.compile(SS_PEER + " +timer:\\(on,[^,]*,(\\d+)\\)");
 
     /**
      * Aborts the stalled connections to the given addresses, so that their owners reconnect. On a
@@ -45,6 +45,22 @@ public record StalledConnectionAborter(CommandRunner commands, int port) {
                         "--kill",
                         "sport = :%s and dport = :%d and dst [%s]"
                                 .formatted(line.group(1), port, line.group(2)));
+            }
+        }
+    }
+
+    /** Aborts all connections with the given addresses that have the port at either end. */
+    public void abortAll(Set<IpAddress> peers) throws IOException {
+        var ports = "( sport = :%d or dport = :%1$d )".formatted(port);
+        var all = commands.run("", "ss", "-Htn", ports);
+        for (var peer :
+                SS_PEER.matcher(all)
+                        .results()
+                        .map(line -> IpAddress.parse(line.group(2)))
+                        .distinct()
+                        .toList()) {
+            if (peers.contains(peer)) {
+                commands.run("", "ss", "-Htn", "--kill", "%s and dst [%s]".formatted(ports, peer));
             }
         }
     }

@@ -55,6 +55,33 @@ class StalledConnectionAborterNetnsIT {
         }
     }
 
+    @Test
+    void closesIdleConnectionsOfRevokedPeersInBothDirections() throws IOException {
+        try (var node = NetworkNamespace.create("machine-r");
+                var _ = node.inside(StalledConnectionAborterNetnsIT::listen);
+                var outbound = node.inside(() -> connect("127.0.0.2"));
+                var _ = node.inside(() -> connect("::1"));
+                var _ = node.inside(() -> connectFrom("127.0.0.2"));
+                var other = node.inside(() -> connectFrom("127.0.0.22"))) {
+            assertThat(node.exec("ss -Htn dst 127.0.0.2")).hasLineCount(2);
+
+            new StalledConnectionAborter(node.commands(), PORT)
+                    .abortAll(Set.of(IpAddress.parse("127.0.0.2"), IpAddress.parse("::1")));
+
+            assertThat(node.exec("ss -Htn")).hasLineCount(2).contains(":" + other.getLocalPort());
+            assertThatThrownBy(outbound.getInputStream()::read).isInstanceOf(SocketException.class);
+        }
+    }
+
+    private static Socket connectFrom(String address) {
+        try {
+            return new Socket(
+                    InetAddress.ofLiteral("127.0.0.1"), PORT, InetAddress.ofLiteral(address), 0);
+        } catch (IOException refused) {
+            throw new UncheckedIOException(refused);
+        }
+    }
+
     private static ServerSocket listen() {
         try {
             return new ServerSocket(PORT);
