@@ -56,8 +56,8 @@ seed=${seed:-1}
 replay="./selvedge test${full:+ --full}${properties[*]:+ ${properties[*]@Q}} --seed $seed --only"
 
 packages+=(postgresql xinetd zsh fish) archives=() programs=()
-if is_in slow "${groups[@]}"; then # for docs/build and deploy/cli/build
-  packages+=(python3-venv unzip)
+if is_in slow "${groups[@]}"; then # for docs/build, deploy/cli/build and deploy/images/build
+  packages+=(python3-venv unzip binutils dpkg-dev)
   command -v npm >/dev/null || packages+=(npm)
 fi
 if is_in lab "${groups[@]}" || is_in kubernetes "${groups[@]}"; then # The default level uses no class archives, like a first demo.

@@ -38,6 +38,8 @@ cluster:
   # Runs eight additional IKE daemons on each connector, on UDP ports 4511 to 4518. Enable this for
   # more than a few hundred edges.
   connectorWorkers: false
+  # Rejects tunnels without the post-quantum key exchange ML-KEM, which the images have.
+  requirePostQuantum: false
   # Moves the edges of connectorNode to other connectors. Entries of moreConnectors take drain: true.
   connectorDrain: false
   # Additional connectors. See docs/concepts/paths.md.

@@ -148,6 +148,9 @@ spec:
               connectorWorkers:
                 type: boolean
                 description: Whether each connector distributes its tunnels over eight additional IKE daemons, on UDP ports 4511 to 4518. Enable this for more than a few hundred edges.
+              requirePostQuantum:
+                type: boolean
+                description: Whether tunnels must use the hybrid key exchange with ML-KEM. A node whose IKE daemon lacks the algorithm then gets no tunnels. By default, a tunnel uses ML-KEM if both ends have it.
               networkPolicy:
                 type: object
                 description: The enforcement of NetworkPolicy and ClusterNetworkPolicy objects.

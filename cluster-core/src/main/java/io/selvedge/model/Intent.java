@@ -153,7 +153,8 @@ public record Intent(
             @Nullable Cidr fabricCidr,
             CloudNetwork cloud,
             ConnectorPorts ports,
-            FabricDns dns) {
+            FabricDns dns,
+            boolean requirePostQuantum) {
 
         public FabricIntent {
             podPools = Collections.unmodifiableSortedSet(new TreeSet<>(podPools));

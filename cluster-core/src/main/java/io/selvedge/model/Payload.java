@@ -55,7 +55,8 @@ public sealed interface Payload
             int mtu,
             CloudNetwork cloud,
             ConnectorPorts ports,
-            FabricDns dns)
+            FabricDns dns,
+            boolean requirePostQuantum)
             implements Payload {
 
         public FabricSettings {

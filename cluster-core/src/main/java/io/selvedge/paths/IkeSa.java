@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  *     upper 32 bits of this id and of the CHILD_SA ids are the number of the IKE worker.
  * @param connection the name of the connection from which the SA was created
  * @param age the time since the SA was established; zero until then
+ * @param postQuantum whether the key exchange included ML-KEM (RFC 9370)
  * @param children the installed CHILD_SAs
  * @param transit the CHILD_SAs for relayed traffic, if the SA also has CHILD_SAs for traffic
  *     between its two ends; empty until {@link IkeSaAndRouteSnapshot#matchedTo} has separated the
@@ -36,6 +37,7 @@ public record IkeSa(
         IpAddress remoteAddress,
         int remotePort,
         Duration age,
+        boolean postQuantum,
         List<ChildSa> children,
         List<ChildSa> transit) {
     public IkeSa {
@@ -57,6 +59,7 @@ public record IkeSa(
             IpAddress remoteAddress,
             int remotePort,
             Duration age,
+            boolean postQuantum,
             List<ChildSa> children) {
         this(
                 id,
@@ -68,6 +71,7 @@ public record IkeSa(
                 remoteAddress,
                 remotePort,
                 age,
+                postQuantum,
                 children,
                 List.of());
     }
@@ -104,6 +108,7 @@ public record IkeSa(
                 remoteAddress,
                 remotePort,
                 age,
+                postQuantum,
                 narrow,
                 wide);
     }
@@ -133,6 +138,7 @@ public record IkeSa(
                 remoteAddress,
                 remotePort,
                 age,
+                postQuantum,
                 children,
                 transit);
     }
@@ -153,6 +159,7 @@ public record IkeSa(
                 remoteAddress,
                 remotePort,
                 age,
+                postQuantum,
                 children.stream().map(child -> child.withId(offset + child.id())).toList());
     }
 

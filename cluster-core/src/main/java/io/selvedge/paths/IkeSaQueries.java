@@ -61,9 +61,15 @@ public final class IkeSaQueries {
     static boolean isAsPlanned(IkeSa sa, Connection connection) {
         return isUsable(sa)
                 && haveSameKeys(sa.connection(), connection.name())
+                && !lacksRequiredPostQuantum(sa, connection)
                 && isAccepted(sa, connection)
                 && hasTransit(sa, connection)
                 && (!connection.initiator() || hasPlannedEndpoints(sa, connection));
+    }
+
+    /** Returns whether an established IKE SA lacks a key exchange that the connection requires. */
+    public static boolean lacksRequiredPostQuantum(IkeSa sa, Connection connection) {
+        return connection.postQuantumOnly() && !sa.postQuantum() && !isConnecting(sa);
     }
 
     private static boolean hasPlannedEndpoints(IkeSa sa, Connection connection) {

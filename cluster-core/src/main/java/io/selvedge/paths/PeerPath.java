@@ -30,9 +30,11 @@ public record PeerPath(
      * @param standby for a connector, whether another connector currently handles the relayed
      *     traffic
      * @param tcp whether the tunnel uses TCP encapsulation
+     * @param postQuantum whether this node has IKE SAs with the peer itself, all with ML-KEM
      */
-    public record Details(@Nullable String relay, boolean standby, boolean tcp) {
-        public static final Details NONE = new Details(null, false, false);
+    public record Details(
+            @Nullable String relay, boolean standby, boolean tcp, boolean postQuantum) {
+        public static final Details NONE = new Details(null, false, false, false);
     }
 
     public PeerPath withSince(long millis) {

@@ -42,5 +42,9 @@ public record RemoteClusterPath(
      *     is established
      * @param healthy whether the remote connector responds to probes through the tunnel
      */
-    public record Tunnel(String connector, @Nullable IkeEndpoint endpoint, boolean healthy) {}
+    public record Tunnel(
+            String connector,
+            @Nullable IkeEndpoint endpoint,
+            boolean healthy,
+            boolean postQuantum) {}
 }

@@ -135,7 +135,8 @@ public final class IncrementalPlanner {
                         payload.mtu(),
                         payload.cloud(),
                         payload.ports(),
-                        payload.dns()),
+                        payload.dns(),
+                        payload.requirePostQuantum()),
                 trusted.record());
     }
 

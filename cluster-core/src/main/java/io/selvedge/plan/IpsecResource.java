@@ -45,6 +45,7 @@ public sealed interface IpsecResource extends HostResource {
      *     address of this node
      * @param transit the selectors of a second CHILD_SA for relayed traffic; null if the first
      *     CHILD_SA covers relayed traffic or nothing is relayed
+     * @param postQuantumOnly whether the Fabric requires a post-quantum key exchange
      * @param name the connection name in the IKE daemon: the peer's name, a hash of both keys, and
      *     a hash of all settings
      */
@@ -60,6 +61,7 @@ public sealed interface IpsecResource extends HostResource {
             SortedSet<Cidr> remoteSelectors,
             @Nullable TrafficSelectors transit,
             @Nullable IpAddress localAddress,
+            boolean postQuantumOnly,
             String name)
             implements IpsecResource {
         public Connection {
@@ -91,6 +93,7 @@ public sealed interface IpsecResource extends HostResource {
                     remoteSelectors,
                     null,
                     null,
+                    false,
                     remoteId
                             + "-"
                             + digest(localKey, remoteKey).substring(0, 8)
@@ -134,6 +137,7 @@ public sealed interface IpsecResource extends HostResource {
                     remoteSelectors,
                     second,
                     localAddress,
+                    postQuantumOnly,
                     renamed(second.local(), second.remote()));
         }
 
@@ -156,7 +160,31 @@ public sealed interface IpsecResource extends HostResource {
                             remoteSelectors,
                             transit,
                             from,
+                            postQuantumOnly,
                             renamed(String.valueOf(from), to));
+        }
+
+        /**
+         * Returns a renamed copy that requires a post-quantum key exchange, if the argument is
+         * true.
+         */
+        public Connection requiringPostQuantum(boolean required) {
+            return !required
+                    ? this
+                    : new Connection(
+                            localId,
+                            localKey,
+                            remoteId,
+                            remoteKey,
+                            remoteAddresses,
+                            remotePort,
+                            initiator,
+                            localSelectors,
+                            remoteSelectors,
+                            transit,
+                            localAddress,
+                            true,
+                            renamed("post-quantum", true));
         }
 
         private String renamed(Object one, Object other) {
@@ -176,6 +204,7 @@ public sealed interface IpsecResource extends HostResource {
                             initiator,
                             localSelectors,
                             remoteSelectors)
+                    .requiringPostQuantum(postQuantumOnly)
                     .withTransit(transit);
         }
 

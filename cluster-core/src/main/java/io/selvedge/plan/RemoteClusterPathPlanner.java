@@ -219,15 +219,17 @@ final class RemoteClusterPathPlanner {
         var address = remote.admission().controlAddress(there);
         var inbound =
                 new Connection(
-                        identity(home, here),
-                        here.ikeKey(),
-                        identity(remote, there),
-                        there.ikeKey(),
-                        List.of(),
-                        Connection.IKE_PORT,
-                        false,
-                        new TreeSet<>(Set.of(home.admission().controlAddress(here).asCidr())),
-                        new TreeSet<>(Set.of(address.asCidr())));
+                                identity(home, here),
+                                here.ikeKey(),
+                                identity(remote, there),
+                                there.ikeKey(),
+                                List.of(),
+                                Connection.IKE_PORT,
+                                false,
+                                new TreeSet<>(
+                                        Set.of(home.admission().controlAddress(here).asCidr())),
+                                new TreeSet<>(Set.of(address.asCidr())))
+                        .requiringPostQuantum(in.settings().requirePostQuantum());
         int port = there.publicPort() == 0 ? Connection.IKE_PORT : there.publicPort();
         var outbound =
                 there.publicAddresses().stream()

@@ -241,15 +241,16 @@ final class RemoteEdgePlanner {
             }
             var connection =
                     new Connection(
-                            identity(self),
-                            in.own().ikeKey(),
-                            identity(edge),
-                            key,
-                            initiator ? permitted : List.of(),
-                            initiator ? path.port() : Connection.IKE_PORT,
-                            initiator,
-                            selectors.local(),
-                            selectors.remote());
+                                    identity(self),
+                                    in.own().ikeKey(),
+                                    identity(edge),
+                                    key,
+                                    initiator ? permitted : List.of(),
+                                    initiator ? path.port() : Connection.IKE_PORT,
+                                    initiator,
+                                    selectors.local(),
+                                    selectors.remote())
+                            .requiringPostQuantum(in.settings().requirePostQuantum());
             if (!reqids.add(connection.remoteEdgeReqid())) {
                 return "the pod CIDR %s conflicts with that of another remote edge"
                         .formatted(selectors.remote().first());

@@ -273,21 +273,22 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
     /** The remote addresses and port of a tunnel. The address list is empty on the responder. */
     private record RemoteTunnelEndpoint(List<IpAddress> addresses, int port, boolean initiator) {}
 
-    private static Connection connection(
+    private Connection connection(
             TunnelEnd here,
             TunnelEnd there,
             RemoteTunnelEndpoint target,
             TrafficSelectors selectors) {
         return new Connection(
-                here.payload().name(),
-                here.payload().ikeKey(),
-                there.payload().name(),
-                there.payload().ikeKey(),
-                target.addresses(),
-                target.port(),
-                target.initiator(),
-                selectors.local(),
-                selectors.remote());
+                        here.payload().name(),
+                        here.payload().ikeKey(),
+                        there.payload().name(),
+                        there.payload().ikeKey(),
+                        target.addresses(),
+                        target.port(),
+                        target.initiator(),
+                        selectors.local(),
+                        selectors.remote())
+                .requiringPostQuantum(settings.payload().requirePostQuantum());
     }
 
     private PeerPlan peer(

@@ -211,6 +211,13 @@ public final class FloodLimits {
     public static final TokenBucketRate IKE_INFORMATIONAL = new TokenBucketRate(1_200, 60, 64);
 
     /**
+     * The rate limit for the IKE_INTERMEDIATE packets, and for the IKE_FOLLOWUP_KE packets, that a
+     * cloud node sends in response to one address and port. A response with ML-KEM has two
+     * fragments.
+     */
+    public static final TokenBucketRate IKE_KEY_EXCHANGE = new TokenBucketRate(120, 60, 48);
+
+    /**
      * The maximum number of senders in each nftables set that tracks IKE rate limits. The sets are
      * small because large sets would slow down every listing of the nftables table. Senders that do
      * not fit are not limited.

@@ -147,6 +147,7 @@ final class PayloadCodec {
                         .setConnectorUdpPort(settings.ports().udp())
                         .setConnectorTcpPort(settings.ports().tcp())
                         .setConnectorWorkers(settings.ports().workers())
+                        .setRequirePostQuantum(settings.requirePostQuantum())
                         .setKubeDnsNotRedirected(settings.dns().kubeDnsNotRedirected());
         settings.dns()
                 .forwards()
@@ -198,7 +199,8 @@ final class PayloadCodec {
                                 0,
                                 0xffff),
                         proto.getConnectorWorkers()),
-                dns(proto));
+                dns(proto),
+                proto.getRequirePostQuantum());
     }
 
     private static FabricDns dns(FabricSettingsProto proto) throws MalformedRecordException {

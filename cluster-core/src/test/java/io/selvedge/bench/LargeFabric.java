@@ -150,7 +150,8 @@ final class LargeFabric {
                         1400,
                         cloud,
                         ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT),
+                        FabricDns.DEFAULT,
+                        false),
                 1);
     }
 

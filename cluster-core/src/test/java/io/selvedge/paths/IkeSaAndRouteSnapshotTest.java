@@ -94,6 +94,7 @@ class IkeSaAndRouteSnapshotTest {
                 remote,
                 4500,
                 Duration.ofSeconds(9),
+                false,
                 List.of(
                         new IkeSa.ChildSa(
                                 4, current.localSelectors(), remoteSelectors, "c1", "c2", 5, 5)));

@@ -137,6 +137,30 @@ public final class Fabrics {
                 .toList();
     }
 
+    /** Returns a copy of the records in which the Fabric requires a post-quantum key exchange. */
+    public static List<DecodedRecord> requiringPostQuantum(List<DecodedRecord> records) {
+        return records.stream()
+                .map(record ->
+                        record.payload() instanceof Payload.FabricSettings original
+                                ? new DecodedRecord(record.header(), requiringPostQuantum(original))
+                                : record)
+                .toList();
+    }
+
+    static Payload requiringPostQuantum(Payload.FabricSettings original) {
+        return new Payload.FabricSettings(
+                original.cluster(),
+                original.clusterCidrs(),
+                original.serviceCidrs(),
+                original.fabricCidr(),
+                original.connectors(),
+                original.mtu(),
+                original.cloud(),
+                original.ports(),
+                original.dns(),
+                true);
+    }
+
     private static Payload withWorkers(Payload.FabricSettings original) {
         return new Payload.FabricSettings(
                 original.cluster(),
@@ -147,7 +171,8 @@ public final class Fabrics {
                 original.mtu(),
                 original.cloud(),
                 new ConnectorPorts(original.ports().udp(), original.ports().tcp(), true),
-                FabricDns.DEFAULT);
+                FabricDns.DEFAULT,
+                false);
     }
 
     /**
@@ -173,7 +198,8 @@ public final class Fabrics {
                                                 original.cloud(),
                                                 new ConnectorPorts(
                                                         0, 443, original.ports().workers()),
-                                                FabricDns.DEFAULT);
+                                                FabricDns.DEFAULT,
+                                                false);
                                     }
                                     default -> record.payload();
                                 }))

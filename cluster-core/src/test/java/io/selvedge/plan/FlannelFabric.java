@@ -81,7 +81,8 @@ public final class FlannelFabric {
                         1400,
                         cloud,
                         ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT);
+                        FabricDns.DEFAULT,
+                        false);
         var all =
                 new ArrayList<>(
                         List.of(

@@ -102,7 +102,8 @@ class IncrementalPlannerProperties {
                                         settings.mtu(),
                                         new CloudNetwork(cni, pods, hosts, new TreeMap<>()),
                                         ConnectorPorts.DEFAULT,
-                                        FabricDns.DEFAULT))
+                                        FabricDns.DEFAULT,
+                                        false))
                         : each);
         var edge = Fabrics.subject(4);
         records.add(

@@ -150,7 +150,8 @@ public record OverlayCluster(
                                 new TreeMap<>(),
                                 new TreeMap<>()),
                         ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT);
+                        FabricDns.DEFAULT,
+                        false);
         var records = new ArrayList<SignedRecord>();
         records.add(keys.bundle(1, keys.authority()));
         records.add(

@@ -128,7 +128,8 @@ public final class RandomRecordChanges {
                             1_300 + random.nextInt(100),
                             current.cloud(),
                             ConnectorPorts.DEFAULT,
-                            FabricDns.DEFAULT);
+                            FabricDns.DEFAULT,
+                            false);
             case NodeGrant current -> random.nextInt(6) == 0 ? current : changed(current);
             case ActiveConnectors _ -> new ActiveConnectors(List.of(Fabrics.subject(anyNode())));
             case Community current when random.nextInt(4) == 0 -> current;

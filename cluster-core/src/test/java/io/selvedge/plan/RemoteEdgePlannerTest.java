@@ -15,6 +15,8 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.ExportedEdge;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NatMapping;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.replication.trust.View;
@@ -54,6 +56,29 @@ class RemoteEdgePlannerTest {
         assertThat(here.remoteAddresses()).containsExactly(REMOTE_NAT.address());
         assertThat(List.of(here.initiator(), there.initiator())).containsExactly(true, false);
         assertThat(here.remoteEdgeReqid()).isBetween(0x2000_0000, 0x3fff_ffff);
+    }
+
+    @Test
+    void tunnelsToOtherClustersRequirePostQuantumIfTheFabricDoes() {
+        var settings =
+                Fabrics.requiringPostQuantum(Objects.requireNonNull(VIEW.settings()).payload());
+        var view =
+                VIEW.with(FLANNEL.export(CONNECTOR, behindNat(FLANNEL, REMOTE_NAT)))
+                        .with(
+                                HOST.keys()
+                                        .authority()
+                                        .sign(
+                                                new Subject("beijing", "fabric"),
+                                                new Scope.Fabric(),
+                                                new RecordVersion(9, 9),
+                                                settings));
+
+        assertThat(connection(HOST.plan(EDGE, view), REMOTE).postQuantumOnly()).isTrue();
+        assertThat(
+                        HOST.plan(CONNECTOR, view).clusterPaths().tunnels().stream()
+                                .flatMap(RemoteClusterPathPlan.Tunnel::connections))
+                .isNotEmpty()
+                .allMatch(Connection::postQuantumOnly);
     }
 
     @Test

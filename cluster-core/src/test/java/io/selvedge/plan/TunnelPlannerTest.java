@@ -42,7 +42,8 @@ class TunnelPlannerTest {
                                 settings.mtu(),
                                 settings.cloud(),
                                 settings.ports(),
-                                FabricDns.DEFAULT))
+                                FabricDns.DEFAULT,
+                                false))
                 : record;
     }
 }

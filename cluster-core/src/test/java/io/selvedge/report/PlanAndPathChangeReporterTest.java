@@ -265,6 +265,7 @@ class PlanAndPathChangeReporterTest {
                 IpAddress.parse(from),
                 500,
                 Duration.ZERO,
+                false,
                 List.of(new IkeSa.ChildSa(id, new TreeSet<>(), new TreeSet<>(), "c1", "c2", 0, 0)));
     }
 

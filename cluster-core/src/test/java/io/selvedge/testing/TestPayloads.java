@@ -42,7 +42,8 @@ public final class TestPayloads {
                 mtu,
                 CloudNetwork.NONE,
                 ConnectorPorts.DEFAULT,
-                FabricDns.DEFAULT);
+                FabricDns.DEFAULT,
+                false);
     }
 
     public static NodeGrant grant(

@@ -29,7 +29,8 @@ class FabricDnsCodecTest {
                         1400,
                         CloudNetwork.NONE,
                         ConnectorPorts.DEFAULT,
-                        new FabricDns(new TreeMap<>(forwards), true));
+                        new FabricDns(new TreeMap<>(forwards), true),
+                        true);
 
         assertThat(PayloadCodec.decode(settings.type(), PayloadCodec.encode(settings).toArray()))
                 .isEqualTo(settings);

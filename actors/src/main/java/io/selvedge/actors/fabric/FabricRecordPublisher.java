@@ -77,7 +77,8 @@ final class FabricRecordPublisher {
                 MTU,
                 intent.cloud(),
                 intent.ports(),
-                intent.dns());
+                intent.dns(),
+                intent.requirePostQuantum());
     }
 
     private static SortedMap<Subject, List<IpAddress>> connectors(

@@ -306,7 +306,8 @@ class BackupProperties {
                 payload.mtu(),
                 CloudNetwork.NONE,
                 ConnectorPorts.DEFAULT,
-                FabricDns.DEFAULT);
+                FabricDns.DEFAULT,
+                false);
     }
 
     private static SortedSet<RecordPublicKey> revoked(View view) {

@@ -95,7 +95,8 @@ public record FabricFixture(
                         null,
                         CloudNetwork.NONE,
                         ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT);
+                        FabricDns.DEFAULT,
+                        false);
         return new DesiredState(
                 new Intent(
                         fabric,

@@ -46,7 +46,8 @@ class IntentCommandRouterProperties {
                     null,
                     CloudNetwork.NONE,
                     ConnectorPorts.DEFAULT,
-                    FabricDns.DEFAULT);
+                    FabricDns.DEFAULT,
+                    false);
     private static final int NODES = 8;
 
     @Property(tries = 30)

@@ -43,7 +43,8 @@ final class PodPoolFixtures {
                         null,
                         CloudNetwork.NONE,
                         ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT);
+                        FabricDns.DEFAULT,
+                        false);
         var nodes = new TreeMap<String, NodeIntent>();
         desired.intent()
                 .nodes()

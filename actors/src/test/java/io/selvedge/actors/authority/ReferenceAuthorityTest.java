@@ -215,7 +215,8 @@ class ReferenceAuthorityTest {
                         null,
                         CloudNetwork.NONE,
                         ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT);
+                        FabricDns.DEFAULT,
+                        false);
         var intent =
                 new Intent(
                         fabric,

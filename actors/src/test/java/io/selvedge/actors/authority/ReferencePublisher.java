@@ -165,7 +165,8 @@ final class ReferencePublisher {
                         MTU,
                         CloudNetwork.NONE,
                         ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT));
+                        FabricDns.DEFAULT,
+                        false));
     }
 
     private void publishGrants() {

@@ -212,7 +212,8 @@ class MessageSizeTest {
                         null,
                         CloudNetwork.NONE,
                         ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT);
+                        FabricDns.DEFAULT,
+                        false);
         return new IntentReconciler.DesiredState(
                 new Intent(
                         fabric,

@@ -149,7 +149,8 @@ public final class EventExamples {
                         null,
                         CloudNetwork.NONE,
                         ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT);
+                        FabricDns.DEFAULT,
+                        false);
         var settings =
                 new Payload.FabricSettings(
                         "beijing",
@@ -160,7 +161,8 @@ public final class EventExamples {
                         1400,
                         CloudNetwork.NONE,
                         ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT);
+                        FabricDns.DEFAULT,
+                        false);
         var record = record(Subject.parse("beijing/fabric"), new Scope.Fabric(), settings);
         return List.of(
                 new FabricEvent.Created("beijing", 1, Cidr.parse("100.71.0.0/16")),

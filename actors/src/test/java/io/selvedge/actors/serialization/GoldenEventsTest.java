@@ -257,7 +257,8 @@ class GoldenEventsTest {
                         null,
                         CloudNetwork.NONE,
                         ConnectorPorts.DEFAULT,
-                        dns);
+                        dns,
+                        false);
 
         assertThat(JSON.readValue(JSON.writeValueAsString(fabric), FabricIntent.class))
                 .isEqualTo(fabric);

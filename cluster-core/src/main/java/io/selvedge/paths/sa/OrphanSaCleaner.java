@@ -79,6 +79,11 @@ public final class OrphanSaCleaner {
         if (!IkeSaQueries.haveSameKeys(orphan.connection(), connection.name())) {
             return "authenticated with a key that is no longer accepted";
         }
+        // The delay lets the setting reach the peer, which can then report why it has no tunnels.
+        if (IkeSaQueries.lacksRequiredPostQuantum(orphan, connection)
+                && context.now() - since(orphan, context) >= HANDOVER_MILLIS) {
+            return "the Fabric requires a post-quantum key exchange";
+        }
         var planned = PeerIkeSas.with(peer, context.observed()).planned();
         if (planned.isEmpty()) {
             return null; // This may be the only SA that the peer has.

@@ -57,6 +57,7 @@ public final class RemoteClusterSaManager {
 
     private static boolean matches(IkeSa sa, Tunnel tunnel) {
         return IkeSaQueries.haveSameKeys(sa.connection(), tunnel.inbound().name())
+                && !IkeSaQueries.lacksRequiredPostQuantum(sa, tunnel.inbound())
                 && IkeSaQueries.isAccepted(sa, tunnel.inbound());
     }
 
@@ -76,7 +77,10 @@ public final class RemoteClusterSaManager {
                 continue; // The IKE daemon deletes these SAs itself.
             }
             if (!matches(sa, tunnel)) {
-                terminate(sa, "its keys or control addresses are no longer accepted", actions);
+                terminate(
+                        sa,
+                        "its keys, key exchange or control addresses are no longer accepted",
+                        actions);
             } else if (!IkeSaQueries.isUsable(sa)) {
                 pending = true;
                 int round =

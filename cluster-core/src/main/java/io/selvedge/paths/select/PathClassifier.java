@@ -40,7 +40,9 @@ final class PathClassifier {
                         peer.daemon() == IkeDaemon.RELAY
                                 && relay != null
                                 && !relay.peer().equals(peer.peer()),
-                        usesTcp(type == PathType.RELAY && relay != null ? relay : peer, observed));
+                        usesTcp(type == PathType.RELAY && relay != null ? relay : peer, observed),
+                        !established.isEmpty()
+                                && established.stream().allMatch(IkeSa::postQuantum));
         return new PeerPath(
                 peer.name(),
                 state,

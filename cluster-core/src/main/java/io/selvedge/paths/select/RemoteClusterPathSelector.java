@@ -399,7 +399,8 @@ public final class RemoteClusterPathSelector {
             return new RemoteClusterPath.Tunnel(
                     tunnel.connector(),
                     sa == null ? null : IkeEndpoint.at(sa),
-                    reachable.contains(tunnel.address()));
+                    reachable.contains(tunnel.address()),
+                    sa != null && sa.postQuantum());
         }
 
         private String problem(RemoteCluster cluster, boolean hasTunnel) {

@@ -269,6 +269,7 @@ class NodeCoreTest {
                         from,
                         4500,
                         Duration.ZERO,
+                        false,
                         List.of());
         var observed = new IkeSaAndRouteSnapshot(List.of(sa), List.of(), new TreeSet<>());
         assertThat(connector.on(new NodeInput.PathsObserved(plan, observed, new TreeMap<>())))

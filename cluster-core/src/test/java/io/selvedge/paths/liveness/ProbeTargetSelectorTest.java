@@ -73,6 +73,7 @@ class ProbeTargetSelectorTest {
                         IpAddress.parse("10.99.2.2"),
                         4500,
                         Duration.ofMinutes(1),
+                        false,
                         List.of(
                                 new IkeSa.ChildSa(
                                         1,

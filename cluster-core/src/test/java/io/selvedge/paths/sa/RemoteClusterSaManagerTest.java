@@ -55,6 +55,7 @@ class RemoteClusterSaManagerTest {
                 address,
                 4500,
                 Duration.ZERO,
+                false,
                 packets < 0 ? List.of() : List.of(child));
     }
 
@@ -116,6 +117,23 @@ class RemoteClusterSaManagerTest {
         tunnel = tunnelOf(SHANGHAI);
 
         assertThat(next(now -> List.of(sa(1, old, now)))).contains("0s terminate 1");
+    }
+
+    @Test
+    void deletesClassicalSaButNotAttemptIfPostQuantumIsRequired() {
+        var old = tunnel.inbound();
+        var required = old.requiringPostQuantum(true);
+        tunnel =
+                new Tunnel(
+                        tunnel.cluster(),
+                        tunnel.connector(),
+                        tunnel.address(),
+                        true,
+                        required,
+                        List.of());
+
+        assertThat(next(now -> List.of(sa(1, old, now)))).containsExactly("0s terminate 1");
+        assertThat(next(_ -> List.of(sa(2, required, -1)))).containsExactly("7s terminate 2");
     }
 
     @Test

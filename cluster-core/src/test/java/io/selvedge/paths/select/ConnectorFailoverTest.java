@@ -431,6 +431,7 @@ class ConnectorFailoverTest {
                 Fabrics.underlay(1),
                 4500,
                 Duration.ZERO,
+                false,
                 children.subList(0, withTransit ? 2 : 1));
     }
 }

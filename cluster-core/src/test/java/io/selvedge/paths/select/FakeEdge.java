@@ -146,6 +146,7 @@ final class FakeEdge {
                         at,
                         4500,
                         Duration.ZERO,
+                        false,
                         children));
     }
 

@@ -212,6 +212,7 @@ class FallbackPathsTest {
                 Fabrics.underlay(number),
                 4500,
                 age,
+                false,
                 children);
     }
 

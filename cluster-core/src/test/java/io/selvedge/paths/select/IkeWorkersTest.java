@@ -146,6 +146,7 @@ class IkeWorkersTest {
                         Fabrics.underlay(0),
                         worker.port(),
                         Duration.ofSeconds(second),
+                        false,
                         List.of(child));
         var decision = logic.step(edge, observe(sa), second * 1_000L);
         decision.ikeProbeTargets().forEach(probe -> logic.onIkeProbeReply(probe, second * 1_000L));
@@ -213,6 +214,7 @@ class IkeWorkersTest {
                 Fabrics.underlay(1),
                 4500,
                 Duration.ofSeconds(seconds),
+                false,
                 children);
     }
 

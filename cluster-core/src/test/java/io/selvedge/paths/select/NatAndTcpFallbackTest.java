@@ -91,6 +91,7 @@ class NatAndTcpFallbackTest {
                 Fabrics.underlay(number),
                 4500,
                 Duration.ZERO,
+                false,
                 state == IkeSa.State.ESTABLISHED ? List.of(child) : List.of());
     }
 

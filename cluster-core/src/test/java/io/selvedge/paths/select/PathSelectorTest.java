@@ -493,6 +493,7 @@ class PathSelectorTest {
                         template.remoteAddress(),
                         template.remotePort(),
                         template.age(),
+                        false,
                         List.of());
         var both = List.of(late, up(2, connection(2)));
         var probed = Route.probe(PEER, "ipsec1", Fabrics.fabricAddress(1)).key();
@@ -517,6 +518,7 @@ class PathSelectorTest {
                 tunnel.remoteAddress(),
                 tunnel.remotePort(),
                 tunnel.age(),
+                false,
                 List.of(other));
     }
 
@@ -608,6 +610,7 @@ class PathSelectorTest {
                 sa.remoteAddress(),
                 sa.remotePort(),
                 sa.age(),
+                false,
                 List.of(
                         new IkeSa.ChildSa(
                                 999, old.local(), old.remote(), "c2", "c3", old.packetsIn(), 0)));
@@ -739,6 +742,7 @@ class PathSelectorTest {
                 IpAddress.parse("10.99.2.2"),
                 4500,
                 Duration.ofSeconds(1),
+                false,
                 List.of(child));
     }
 }

@@ -77,6 +77,7 @@ class RemoteClusterPathSelectorTest {
                 address,
                 4500,
                 Duration.ZERO,
+                false,
                 List.of(child));
     }
 

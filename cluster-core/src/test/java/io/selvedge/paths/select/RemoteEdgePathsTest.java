@@ -193,6 +193,7 @@ class RemoteEdgePathsTest {
                 ANY,
                 4500,
                 Duration.ZERO,
+                false,
                 children);
     }
 }

@@ -193,6 +193,7 @@ class StaleSaDetectorTest {
                 ENDPOINT.address(),
                 ENDPOINT.port(),
                 Duration.ofSeconds(1),
+                false,
                 state == IkeSa.State.ESTABLISHED ? List.of(child) : List.of());
     }
 

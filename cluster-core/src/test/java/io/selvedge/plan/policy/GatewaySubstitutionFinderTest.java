@@ -141,7 +141,8 @@ class GatewaySubstitutionFinderTest {
                         1400,
                         cloud,
                         ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT),
+                        FabricDns.DEFAULT,
+                        false),
                 1);
     }
 }

@@ -121,7 +121,8 @@ public final class ServiceFixture {
                         old.mtu(),
                         cloud,
                         old.ports(),
-                        dns);
+                        dns,
+                        false);
         var stored = new ArrayList<>(view.stored(FABRIC));
         stored.removeIf(record -> record.payload().type().equals(settings.type()));
         stored.add(

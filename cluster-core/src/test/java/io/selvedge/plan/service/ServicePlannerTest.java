@@ -260,7 +260,8 @@ class ServicePlannerTest {
                         new TreeMap<>(),
                         new TreeMap<>(Map.of(server, 6443))),
                 ConnectorPorts.DEFAULT,
-                FabricDns.DEFAULT);
+                FabricDns.DEFAULT,
+                false);
     }
 
     private static ServiceSpec local(Pod... pods) {

@@ -385,7 +385,8 @@ class ClusterSetViewTest {
                         1400,
                         cloud,
                         ConnectorPorts.DEFAULT,
-                        dns));
+                        dns,
+                        false));
     }
 
     private void storeLocal(String subject, long version, Payload payload) {

@@ -345,7 +345,8 @@ class AuthorityCommandTest {
                         null,
                         CloudNetwork.NONE,
                         ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT);
+                        FabricDns.DEFAULT,
+                        false);
         var router =
                 new IntentCommandRouter(
                         new Intent(

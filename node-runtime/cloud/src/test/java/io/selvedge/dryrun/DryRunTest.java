@@ -346,7 +346,8 @@ class DryRunTest {
                         null,
                         new CloudNetwork(cni, new TreeSet<>(), new TreeMap<>(), new TreeMap<>()),
                         ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT);
+                        FabricDns.DEFAULT,
+                        false);
         return new Intent(
                 fabric,
                 nodes,
@@ -519,7 +520,8 @@ class DryRunTest {
                         null,
                         CloudNetwork.NONE,
                         ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT),
+                        FabricDns.DEFAULT,
+                        false),
                 nodes,
                 communities,
                 new TreeMap<>(),

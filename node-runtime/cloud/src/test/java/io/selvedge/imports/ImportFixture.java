@@ -116,7 +116,8 @@ public final class ImportFixture {
                         1400,
                         CloudNetwork.NONE,
                         ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT);
+                        FabricDns.DEFAULT,
+                        false);
         store(
                 SHANGHAI.authority()
                         .sign(

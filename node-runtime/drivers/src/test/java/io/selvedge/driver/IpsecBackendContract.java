@@ -428,7 +428,7 @@ public abstract class IpsecBackendContract {
                 .allMatch(ikeSa -> ikeSa.state() != IkeSa.State.ESTABLISHED);
     }
 
-    protected static void untilAsserted(ThrowingRunnable assertion) {
+    public static void untilAsserted(ThrowingRunnable assertion) {
         await().atMost(Duration.ofSeconds(15))
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(20))
@@ -474,7 +474,7 @@ public abstract class IpsecBackendContract {
         assertThat(diff(backend, key, connections).isEmpty()).isTrue();
     }
 
-    protected static SortedMap<String, PlannedResource<IpsecResource>> desired(
+    public static SortedMap<String, PlannedResource<IpsecResource>> desired(
             IkeKey key, Connection... connections) {
         var desired = new TreeMap<String, PlannedResource<IpsecResource>>();
         desired.put(new LocalPrivateKey(key).key(), planned(new LocalPrivateKey(key)));
@@ -489,7 +489,7 @@ public abstract class IpsecBackendContract {
                 resource, new PlanReason("required by the contract test", List.of()));
     }
 
-    protected static SortedSet<Cidr> cidrs(String... texts) {
+    public static SortedSet<Cidr> cidrs(String... texts) {
         var cidrs = new TreeSet<Cidr>();
         for (String text : texts) {
             cidrs.add(Cidr.parse(text));
@@ -497,7 +497,7 @@ public abstract class IpsecBackendContract {
         return cidrs;
     }
 
-    protected static LocalIkeKeyPair newKey() {
+    public static LocalIkeKeyPair newKey() {
         try {
             var generator = KeyPairGenerator.getInstance("EC");
             generator.initialize(new ECGenParameterSpec("secp256r1"));

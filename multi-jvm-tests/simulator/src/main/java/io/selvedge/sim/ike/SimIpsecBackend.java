@@ -169,6 +169,7 @@ public final class SimIpsecBackend implements IpsecBackend {
                 sa.remote.address(),
                 sa.remote.port(),
                 Duration.ZERO,
+                false,
                 sa.isUsable() && !sa.rekeyInProgress ? children : List.of());
     }
 }

@@ -172,7 +172,8 @@ final class SimRecordGenerator {
                 1400,
                 CloudNetwork.NONE,
                 ConnectorPorts.DEFAULT,
-                FabricDns.DEFAULT);
+                FabricDns.DEFAULT,
+                false);
     }
 
     private Payload grant(int node) {

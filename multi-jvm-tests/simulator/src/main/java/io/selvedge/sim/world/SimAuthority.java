@@ -104,7 +104,8 @@ public final class SimAuthority {
                         null,
                         CloudNetwork.NONE,
                         ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT);
+                        FabricDns.DEFAULT,
+                        false);
     }
 
     private FabricIntent fabric(String... pods) {
@@ -117,7 +118,8 @@ public final class SimAuthority {
                 null,
                 CloudNetwork.NONE,
                 ConnectorPorts.DEFAULT,
-                FabricDns.DEFAULT);
+                FabricDns.DEFAULT,
+                false);
     }
 
     private void add(int node) {

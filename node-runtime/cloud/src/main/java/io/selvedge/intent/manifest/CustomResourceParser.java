@@ -213,6 +213,7 @@ final class CustomResourceParser {
                                         "connectorPort",
                                         "connectorTCPPort",
                                         "connectorWorkers",
+                                        "requirePostQuantum",
                                         "connectors"));
         var workloads = spec.unrecorded().find("workloads");
         if (workloads != null && !fromKubernetes) {
@@ -265,6 +266,7 @@ final class CustomResourceParser {
                 RemoteClusterCidrParser.translationPool(spec.find("translationPool"), remoteCidrs),
                 ports,
                 FabricDnsParser.parse(spec.find("dns")),
+                spec.flag("requirePostQuantum", false),
                 topology(spec.find("zone")),
                 topology(spec.find("region")),
                 offlineLimit(spec.find("revokeAfterOffline")),

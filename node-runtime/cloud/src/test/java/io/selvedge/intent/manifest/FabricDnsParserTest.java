@@ -28,6 +28,19 @@ class FabricDnsParserTest {
             """;
 
     @Test
+    void parsesAndWritesPostQuantumRequirement() {
+        var read =
+                ManifestReader.read("a.yaml", FABRIC.formatted("{}\n  requirePostQuantum: true"));
+        var written =
+                ManifestReader.read("b.yaml", SampleManifests.storedText(read.declarations()));
+        assertThat(List.of(read, written, ManifestReader.read("c.yaml", FABRIC.formatted("{}"))))
+                .extracting(each ->
+                        ((DeclaredObject.OfFabric) each.declarations().getFirst())
+                                .requirePostQuantum())
+                .containsExactly(true, true, false);
+    }
+
+    @Test
     void parsesAndWritesAllFields() {
         var read =
                 ManifestReader.read(

@@ -93,7 +93,8 @@ class OperatorObjectCacheTest {
                         null,
                         CloudNetwork.NONE,
                         ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT);
+                        FabricDns.DEFAULT,
+                        false);
         var texts = new TreeMap<String, String>();
         objects.nodeProblems(
                         new Intent(

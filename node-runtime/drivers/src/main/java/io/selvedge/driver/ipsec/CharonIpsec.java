@@ -7,6 +7,7 @@ import io.selvedge.jvici.ViciClient;
 import io.selvedge.jvici.ViciCommandException;
 import io.selvedge.jvici.ViciMessage;
 import io.selvedge.jvici.ViciSubscription;
+import io.selvedge.model.Problem;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaQueries;
 import io.selvedge.plan.HostResource;
@@ -54,6 +55,11 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
 
     private volatile @Nullable ViciSubscription callers;
     private int loaded;
+
+    /** Whether the daemon had ML-KEM when it was last queried. */
+    private volatile boolean mlKem;
+
+    private boolean postQuantumRequired;
     private final CharonSupervisor charon;
     private final ViciClient vici;
     private final ViciSubscription events;
@@ -64,8 +70,9 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     private final TreeMap<String, LocalIkeKeyPair> keysById = new TreeMap<>();
 
     /**
-     * The connections to remote clusters that the daemon has rejected. They are reported as loaded,
-     * so that an invalid key in one cluster's profile is no fault of this node.
+     * The connections to remote clusters that the daemon has rejected, and those that require an
+     * algorithm that it lacks. They are reported as loaded, because loading them again would not
+     * help, and because an invalid key in one cluster's profile is no fault of this node.
      */
     private final Set<HostResource> skipped = ConcurrentHashMap.newKeySet();
 
@@ -133,7 +140,21 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     @Override
     public synchronized HostResourceDiff<IpsecResource> diff(
             SortedMap<String, PlannedResource<IpsecResource>> desired) throws IOException {
+        postQuantumRequired =
+                desired.values().stream()
+                        .anyMatch(each ->
+                                each.resource() instanceof IpsecResource.Connection connection
+                                        && connection.postQuantumOnly());
         return deferOffline(IpsecBackend.super.diff(desired), desired.size());
+    }
+
+    @Override
+    public @Nullable Problem findConflict() {
+        return postQuantumRequired && !mlKem
+                ? Problem.error(
+                        "the Fabric sets spec.requirePostQuantum, but this node's IKE daemon lacks ML-KEM, so the node gets no tunnels",
+                        "use the container images or a strongSwan with ML-KEM and restart the IKE daemons, or remove the setting")
+                : null;
     }
 
     /**
@@ -176,11 +197,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
                 var connection = deferred.get(caller.group(1));
                 try {
                     if (connection != null) {
-                        call(
-                                "load-conn",
-                                ViciLoadConnRequest.of(
-                                        connection, charon.settings(), charon.esp(), loaded++),
-                                connection);
+                        load(connection, charon.esp());
                         deferred.remove(connection.remoteId());
                     }
                 } catch (IOException failed) {
@@ -207,6 +224,29 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
         } catch (IOException unreachable) {
             charon.ensureRunning();
         }
+        detectMlKem();
+    }
+
+    /** Queries the daemon's algorithms, which can change with each of its restarts. */
+    private boolean detectMlKem() throws IOException {
+        boolean found = vici.call("get-algorithms").section("ke").text("ML_KEM_768") != null;
+        if (found != mlKem) {
+            skipped.clear();
+        }
+        mlKem = found;
+        return found;
+    }
+
+    private void load(IpsecResource.Connection connection, EspBackend esp) throws IOException {
+        var proposals = ViciLoadConnRequest.proposals(connection, charon.settings(), mlKem);
+        if (proposals.isEmpty()) {
+            skipped.add(new LoadedConnection(connection.name()));
+        } else {
+            call(
+                    "load-conn",
+                    ViciLoadConnRequest.of(connection, charon.settings(), esp, loaded++, proposals),
+                    connection);
+        }
     }
 
     /**
@@ -227,8 +267,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
         charon.recordConnections(loaded + diff.add().size());
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpsecResource.Connection connection) {
-                var message = ViciLoadConnRequest.of(connection, charon.settings(), esp, loaded++);
-                attempt(rejected, connection.key(), () -> call("load-conn", message, connection));
+                attempt(rejected, connection.key(), () -> load(connection, esp));
             }
         }
         for (var resource : diff.remove()) {
@@ -381,6 +420,11 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     }
 
     private void initiate(IpsecResource.Connection connection, String child) throws IOException {
+        if (connection.postQuantumOnly()
+                && ViciLoadConnRequest.proposals(connection, charon.settings(), detectMlKem())
+                        .isEmpty()) {
+            return; // The connection is not loaded, and findConflict reports the reason.
+        }
         call(
                 "initiate",
                 ViciMessage.builder()

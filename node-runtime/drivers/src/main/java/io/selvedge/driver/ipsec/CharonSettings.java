@@ -185,7 +185,7 @@ public record CharonSettings(
 
     /**
      * Renders strongswan.conf. The plugin order matters, because the first plugin that supports
-     * encryption is used.
+     * encryption is used. The daemon skips the plugins that are not installed.
      */
     String renderConfig(EspBackend esp) {
         return """
@@ -196,7 +196,7 @@ public record CharonSettings(
         charon {
           load_modular = no
           # Prefer aesni: openssl looks up the cipher for each packet. It is the fallback on ARM.
-          load = random nonce aesni openssl pem pkcs1 pkcs8 pubkey kdf drbg \
+          load = random nonce aesni openssl pem pkcs1 pkcs8 pubkey kdf drbg ml \
         %skernel-netlink socket-default vici counters
           install_virtual_ip = no
           port = %d
@@ -209,6 +209,8 @@ public record CharonSettings(
           retransmit_tries = 12
           retransmit_limit = 2
           make_before_break = yes
+          # The messages of ML-KEM must also pass narrow paths that drop IP fragments.
+          fragment_size = 1000
           # A peer could otherwise direct IKE packets to any address (RFC 5685).
           follow_redirects = no
           # If the peer's outdated plan rejects the CHILD_SA, the IKE SA would stay bound to that plan.

@@ -3,6 +3,7 @@
 package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.IpsecBackend;
+import io.selvedge.model.Problem;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
@@ -102,6 +103,11 @@ public final class ConnectorIpsecBackend implements IpsecBackend {
     public HostResourceDiff<IpsecResource> diff(
             SortedMap<String, PlannedResource<IpsecResource>> desired) throws IOException {
         return main.diff(desired);
+    }
+
+    @Override
+    public @Nullable Problem findConflict() throws IOException {
+        return main.findConflict();
     }
 
     @Override

@@ -40,6 +40,7 @@ final class IkeSaParser {
                 address(sa.text("remote-host", "")),
                 (int) sa.number("remote-port"),
                 Duration.ofSeconds(sa.number("established")),
+                sa.text("ake1", "").startsWith("ML_KEM"),
                 children(sa));
     }
 

@@ -8,6 +8,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.TrafficSelectors;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -17,6 +18,7 @@ import java.util.zip.CRC32;
 /** Builds the VICI {@code load-conn} request for a planned IPsec connection. */
 final class ViciLoadConnRequest {
     private static final String IKE_PROPOSAL = "aes256gcm16-prfsha256-ecp256";
+    private static final String HYBRID_PROPOSAL = IKE_PROPOSAL + "-ke1_mlkem768";
     private static final String ESP_PROPOSAL = "aes128gcm16-ecp256";
     private static final int REKEY_SECONDS = 4 * 3600;
 
@@ -33,19 +35,46 @@ final class ViciLoadConnRequest {
     private ViciLoadConnRequest() {}
 
     /**
+     * Returns the IKE proposals in order of preference, or none if the daemon lacks a required
+     * algorithm. All connections of a daemon must get the same proposals, because a responder
+     * selects a proposal before it knows the peer.
+     *
+     * <p>A daemon that only initiates to connectors leaves the requirement to them. Its node could
+     * otherwise never receive the record that ends the requirement.
+     *
+     * @param mlKem whether the daemon has ML-KEM; some versions accept the proposal without it, and
+     *     then fail
+     */
+    static List<String> proposals(Connection connection, CharonSettings daemon, boolean mlKem) {
+        var proposals = new ArrayList<String>();
+        if (mlKem) {
+            proposals.add(HYBRID_PROPOSAL);
+        }
+        if (!connection.postQuantumOnly() || daemon.natPort() == 0) {
+            proposals.add(IKE_PROPOSAL);
+        }
+        return proposals;
+    }
+
+    /**
      * Returns the {@code load-conn} request for a connection.
      *
      * @param esp the ESP backend of the running daemon
      * @param loaded the number of connections that the daemon has already loaded
      */
     static ViciMessage of(
-            Connection connection, CharonSettings daemon, EspBackend esp, int loaded) {
+            Connection connection,
+            CharonSettings daemon,
+            EspBackend esp,
+            int loaded,
+            List<String> proposals) {
         return ViciMessage.builder()
                 .section(
                         connection.name(),
                         settings(
                                 connection,
                                 daemon.natPort(),
+                                proposals,
                                 IkeWildcardAddresses.forNextConnection(loaded),
                                 children(connection, daemon, esp)))
                 .build();
@@ -54,6 +83,7 @@ final class ViciLoadConnRequest {
     private static ViciMessage settings(
             Connection connection,
             int natPort,
+            List<String> proposals,
             IkeWildcardAddresses wildcard,
             ViciMessage children) {
         boolean anyRemote = connection.remoteAddresses().isEmpty();
@@ -65,7 +95,7 @@ final class ViciLoadConnRequest {
                 ViciMessage.builder()
                         .put("version", "2")
                         .list("remote_addrs", remote)
-                        .list("proposals", List.of(IKE_PROPOSAL))
+                        .list("proposals", proposals)
                         .put("encap", "yes")
                         .put("mobike", "no")
                         // Health probes arrive more often, so a working tunnel sends no DPD.

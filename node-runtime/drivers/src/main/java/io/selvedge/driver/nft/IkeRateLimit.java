@@ -29,7 +29,13 @@ enum IkeRateLimit {
     /** The limit for CREATE_CHILD_SA exchanges, which create and rekey SAs. */
     CHILD(36, FloodLimits.IKE_CHILD),
 
-    INFORMATIONAL(37, FloodLimits.IKE_INFORMATIONAL);
+    INFORMATIONAL(37, FloodLimits.IKE_INFORMATIONAL),
+
+    /** The limit for IKE_INTERMEDIATE exchanges, which add ML-KEM before IKE_AUTH (RFC 9370). */
+    INTERMEDIATE(43, FloodLimits.IKE_KEY_EXCHANGE),
+
+    /** The limit for IKE_FOLLOWUP_KE exchanges, which add ML-KEM to a rekey. */
+    FOLLOWUP(44, FloodLimits.IKE_KEY_EXCHANGE);
 
     /**
      * The time in seconds for which a throttled IKE request and its retransmissions are dropped.

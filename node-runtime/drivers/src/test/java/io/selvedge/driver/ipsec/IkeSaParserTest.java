@@ -49,6 +49,7 @@ class IkeSaParserTest {
                                 IpAddress.parse("10.9.0.2"),
                                 4500,
                                 Duration.ofSeconds(12),
+                                false,
                                 List.of(
                                         new IkeSa.ChildSa(
                                                 3,

@@ -86,7 +86,8 @@ class ViciLoadConnRequestTest {
                                         CharonSettings.relay(
                                                 Path.of("/run/x"), Path.of("/no/charon")),
                                         esp,
-                                        0)
+                                        0,
+                                        List.of("aes256gcm16-prfsha256-ecp256"))
                                 .section(connection.name())
                                 .section("children")
                                 .section(connection.child())
@@ -116,7 +117,12 @@ class ViciLoadConnRequestTest {
                                 own,
                                 pods);
                 reqids.add(
-                        ViciLoadConnRequest.of(connection, daemon, esp, 0)
+                        ViciLoadConnRequest.of(
+                                        connection,
+                                        daemon,
+                                        esp,
+                                        0,
+                                        List.of("aes256gcm16-prfsha256-ecp256"))
                                 .section(connection.name())
                                 .section("children")
                                 .section(connection.child())
@@ -131,7 +137,8 @@ class ViciLoadConnRequestTest {
                         connection,
                         CharonSettings.relay(Path.of("/run/x"), Path.of("/no/charon")),
                         EspBackend.USERSPACE,
-                        0)
+                        0,
+                        List.of("aes256gcm16-prfsha256-ecp256"))
                 .section(connection.name());
     }
 
@@ -168,7 +175,12 @@ class ViciLoadConnRequestTest {
                                                 selectors,
                                                 selectors))
                                 .map(each ->
-                                        ViciLoadConnRequest.of(each, daemon, EspBackend.KERNEL, 0)
+                                        ViciLoadConnRequest.of(
+                                                        each,
+                                                        daemon,
+                                                        EspBackend.KERNEL,
+                                                        0,
+                                                        List.of("aes256gcm16-prfsha256-ecp256"))
                                                 .section(each.name())
                                                 .section("children")
                                                 .section(each.child())

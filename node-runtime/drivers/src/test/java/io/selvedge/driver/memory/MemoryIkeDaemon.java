@@ -264,6 +264,7 @@ public final class MemoryIkeDaemon {
                 established == null
                         ? Duration.ZERO
                         : Duration.between(established, clock.instant()),
+                false,
                 sa.hasChildSa() ? children : List.of());
     }
 }

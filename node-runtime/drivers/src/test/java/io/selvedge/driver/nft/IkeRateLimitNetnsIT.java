@@ -55,7 +55,13 @@ class IkeRateLimitNetnsIT {
     }
 
     @ParameterizedTest
-    @CsvSource({"AUTH, 35, 4500", "CHILD, 36, 4518", "INFORMATIONAL, 37, 4500"})
+    @CsvSource({
+        "AUTH, 35, 4500",
+        "CHILD, 36, 4518",
+        "INFORMATIONAL, 37, 4500",
+        "INTERMEDIATE, 43, 4511",
+        "FOLLOWUP, 44, 4500"
+    })
     void throttlesOnlyPeerThatGetsTooManyResponses(IkeRateLimit limit, int exchange, int port)
             throws IOException {
         var responses = ikePackets(exchange, RESPONSE, AUTHENTICATED_SIZE);

@@ -85,7 +85,9 @@ final class LocalStatusCommand implements Callable<Integer> {
                                 Objects.toString(status.site(), ""),
                                 Objects.toString(status.fabricAddress(), ""),
                                 status.inSync() ? "synced" : "outdated");
-        var tunnels = new TextTable("PEER", "HEALTH", "TUNNEL", "PATH", "RELAY", "PROBLEM");
+        var tunnels =
+                new TextTable(
+                        "PEER", "HEALTH", "TUNNEL", "PATH", "RELAY", "KEY-EXCHANGE", "PROBLEM");
         for (var tunnel : status.tunnels()) {
             var fault = tunnel.fault();
             tunnels.row(
@@ -94,6 +96,9 @@ final class LocalStatusCommand implements Callable<Integer> {
                     lower(tunnel.state()),
                     lower(tunnel.path()),
                     Objects.toString(tunnel.relay(), ""),
+                    tunnel.ikeIds().isEmpty()
+                            ? ""
+                            : tunnel.postQuantum() ? "post-quantum" : "classical",
                     fault == null ? "" : fault.message());
         }
         var text = new StringBuilder(node.toCompactString() + "\n" + tunnels.toCompactString());

@@ -72,6 +72,7 @@ public record NodeStatus(
      * @param standby for a connector, whether another connector currently forwards this node's
      *     traffic
      * @param transport udp or tcp
+     * @param postQuantum whether the tunnel to the peer itself has a post-quantum key exchange
      * @param lossPercent the share of the recent probes without a reply, not counting outages
      * @param fault the first problem that blocks packets
      */
@@ -82,6 +83,7 @@ public record NodeStatus(
             @Nullable String relay,
             boolean standby,
             String transport,
+            boolean postQuantum,
             PathHealth health,
             @Nullable Double lastProbeSuccessSecondsAgo,
             @Nullable Double roundTripMillis,

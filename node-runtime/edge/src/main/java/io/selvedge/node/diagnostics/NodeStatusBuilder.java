@@ -183,6 +183,7 @@ public final class NodeStatusBuilder {
                 path.details().relay(),
                 path.details().standby(),
                 path.details().tcp() ? "tcp" : "udp",
+                path.details().postQuantum(),
                 known == null ? PathHealth.UNKNOWN : known.health(),
                 known == null || known.lastReplyAt() == HealthProbeHistory.ProbeSummary.NEVER
                         ? null

@@ -57,7 +57,8 @@ public record RemoteClusterReport(
      *
      * @param state {@code healthy}, {@code unresponsive} or {@code down}
      */
-    public record Tunnel(String connector, String state, @Nullable IpAddress address) {}
+    public record Tunnel(
+            String connector, String state, @Nullable IpAddress address, boolean postQuantum) {}
 
     /**
      * The path between two edges of different clusters. Only the edge itself reports the address
@@ -209,7 +210,8 @@ public record RemoteClusterReport(
         return new Tunnel(
                 state.connector(),
                 state.healthy() ? "healthy" : endpoint == null ? "down" : "unresponsive",
-                endpoint == null ? null : endpoint.address());
+                endpoint == null ? null : endpoint.address(),
+                state.postQuantum());
     }
 
     /** Returns the cluster's problem, which is an error if the cluster should be reachable. */

@@ -25,6 +25,10 @@ enum Metric {
     TUNNELS_BY_PATH(Type.GAUGE, "Number of tunnels, by the path that their packets take", "path"),
     TUNNELS_BY_HEALTH(Type.GAUGE, "Number of tunnels, by health probe result", "health"),
     TUNNEL_UP(Type.GAUGE, "1 if pod traffic reaches the peer and returns, otherwise 0", "peer"),
+    TUNNEL_POST_QUANTUM(
+            Type.GAUGE,
+            "1 if the tunnel to the peer has a post-quantum key exchange, otherwise 0; absent without a tunnel",
+            "peer"),
     TUNNEL_LAST_PROBE_SUCCESS_TIMESTAMP_SECONDS(
             Type.GAUGE,
             "Time of the last successful probe of the peer; absent if there was none",

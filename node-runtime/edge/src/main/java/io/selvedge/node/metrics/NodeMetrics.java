@@ -110,6 +110,10 @@ public record NodeMetrics(
         text.family(Metric.TUNNEL_UP);
         tunnels.health()
                 .forEach((peer, known) -> text.add(known.health() == PathHealth.HEALTHY, peer));
+        text.family(Metric.TUNNEL_POST_QUANTUM);
+        paths.stream()
+                .filter(path -> !path.ikeIds().isEmpty())
+                .forEach(path -> text.add(path.details().postQuantum(), path.peer()));
         text.family(Metric.TUNNEL_LAST_PROBE_SUCCESS_TIMESTAMP_SECONDS);
         tunnels.lastProbeSuccess(Instant.now(), MonotonicClock.nowMillis())
                 .forEach((peer, at) -> text.add(seconds(at), peer));

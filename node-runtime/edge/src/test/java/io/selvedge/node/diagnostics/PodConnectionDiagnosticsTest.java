@@ -493,7 +493,8 @@ class PodConnectionDiagnosticsTest {
                         null,
                         CloudNetwork.NONE,
                         ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT);
+                        FabricDns.DEFAULT,
+                        false);
         intent =
                 new Intent(
                                 settings,

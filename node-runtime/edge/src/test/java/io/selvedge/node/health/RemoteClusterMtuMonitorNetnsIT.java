@@ -74,7 +74,9 @@ class RemoteClusterMtuMonitorNetnsIT {
                                 RemoteClusterRoutes.State.DIRECT, "cloud1", 0),
                         null,
                         null,
-                        List.of(new RemoteClusterPath.Tunnel(tunnel.connector(), endpoint, true)),
+                        List.of(
+                                new RemoteClusterPath.Tunnel(
+                                        tunnel.connector(), endpoint, true, false)),
                         List.of());
         status.publish(
                 new StatusRegistry.RemoteClusterPaths(new TreeMap<>(Map.of("suzhou", path))));

@@ -156,6 +156,10 @@ class NodeMetricsTest {
                         scraped.family(Metric.DNS_UPSTREAM)
                                 .value("upstream=\"10.0.0.53:53\",state=\"down\""))
                 .isOne();
+        var postQuantum = scraped.family(Metric.TUNNEL_POST_QUANTUM);
+        assertThat(postQuantum.samples()).hasSize(TUNNELS - 1);
+        assertThat(postQuantum.value("peer=\"edge1\"")).isOne();
+        assertThat(postQuantum.value("peer=\"edge2\"")).isZero();
         assertThat(scraped.family(Metric.TUNNEL_UP).samples()).hasSize(TUNNELS);
         assertThat(scraped.family(Metric.TUNNEL_UP).value("peer=\"edge0\"")).isZero();
         assertThat(scraped.family(Metric.PROBES_TOTAL).value("kind=\"path\",result=\"lost\""))
@@ -245,10 +249,10 @@ class NodeMetricsTest {
                             peer,
                             state,
                             PeerPath.PathType.DIRECT,
-                            List.of(),
+                            i == 0 ? List.of() : List.of(1L),
                             List.of(),
                             0,
-                            PeerPath.Details.NONE));
+                            new PeerPath.Details(null, false, false, i == 1)));
             healths.put(
                     peer,
                     new PeerHealth(peer, health, 1, null, new PathQuality(640, 900, 0.02, 0)));

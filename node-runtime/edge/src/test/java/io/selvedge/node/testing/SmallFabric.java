@@ -189,7 +189,8 @@ public final class SmallFabric {
                         1400,
                         cloud,
                         ConnectorPorts.DEFAULT,
-                        FabricDns.DEFAULT));
+                        FabricDns.DEFAULT,
+                        false));
     }
 
     private NodeGrant grant(int node) {
