@@ -45,6 +45,10 @@ public sealed interface PathAction {
     record Rekey(IkeDaemon daemon, long childId, String connectionName, String cause)
             implements PathAction {}
 
+    /** Replaces an IKE SA by a new one to the same endpoint, without deleting it first. */
+    record Reauthenticate(IkeDaemon daemon, long saId, String connectionName, String cause)
+            implements PathAction {}
+
     /** Deletes an IKE SA immediately, without waiting for the peer's response. */
     record Terminate(IkeDaemon daemon, long saId, String connectionName, String cause)
             implements PathAction {}

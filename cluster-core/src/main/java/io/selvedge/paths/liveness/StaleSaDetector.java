@@ -7,6 +7,8 @@ import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
+import io.selvedge.paths.PathAction;
+import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.IkeDaemon;
@@ -14,7 +16,9 @@ import io.selvedge.plan.Plan;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -23,8 +27,9 @@ import java.util.TreeSet;
  * Detects IKE SAs that the peer has lost, without waiting for dead peer detection. If a tunnel is
  * unresponsive while the peer's IKE daemon replies to IKE probes, the daemon no longer has the SA.
  * The same test applies to an SA that is stuck connecting. If the daemon does not reply either, the
- * network is assumed to be down and the SA is left alone. Not thread-safe. Times are milliseconds
- * on a monotonic clock.
+ * network is assumed to be down and the SA is left alone. A peer behind NAT cannot be probed, so
+ * its SA is first reauthenticated and later deleted. Not thread-safe. Times are milliseconds on a
+ * monotonic clock.
  */
 public final class StaleSaDetector {
     /**
@@ -76,6 +81,7 @@ public final class StaleSaDetector {
     /** The attempts to connect that were stale since each peer's last tunnel, at most three. */
     private final Map<IpAddress, Set<SaKey>> staleAttempts = new HashMap<>();
 
+    private final Set<SaKey> reauthenticated = new HashSet<>();
     private boolean settled = true;
     private final Map<IkeEndpoint, Long> answers = new HashMap<>();
     private final SortedSet<IkeEndpoint> ikeProbeTargets = new TreeSet<>();
@@ -106,8 +112,9 @@ public final class StaleSaDetector {
         answers.merge(endpoint, 1L, Long::sum);
     }
 
-    /** Checks all IKE SAs of the connections that this node initiates. */
-    public void step(Plan plan, IkeSaAndRouteSnapshot observed, long now) {
+    /** Checks the IKE SAs of the connections that this node initiates or that cross two NATs. */
+    public void step(
+            Plan plan, IkeSaAndRouteSnapshot observed, long now, List<PathAction> actions) {
         var seen = new HashSet<SaKey>();
         ikeProbeTargets.clear();
         unresponsive.clear();
@@ -115,18 +122,20 @@ public final class StaleSaDetector {
         settled = true;
         for (var peer : plan.peers().values()) {
             var connection = peer.connection();
-            if (connection != null && connection.initiator()) {
+            if (connection != null
+                    && (connection.initiator() || peer.alternates().punch() != null)) {
                 for (var sa : IkeSaQueries.of(connection.name(), observed.with(peer))) {
                     if (IkeSaQueries.isUsable(sa) || IkeSaQueries.isConnecting(sa)) {
                         var key = new SaKey(peer.daemon(), sa.id());
                         seen.add(key);
-                        check(peer, key, sa, now);
+                        check(peer, key, sa, observed, now, actions);
                     }
                 }
             }
         }
         snapshots.keySet().retainAll(seen);
         waitingSince.keySet().retainAll(seen);
+        reauthenticated.retainAll(seen);
         staleAttempts
                 .keySet()
                 .removeIf(address ->
@@ -138,10 +147,23 @@ public final class StaleSaDetector {
         answers.keySet().retainAll(ikeProbeTargets);
     }
 
-    private void check(PeerPlan peer, SaKey key, IkeSa sa, long now) {
-        long in = IkeSaQueries.packetsIn(sa);
-        long out = sa.packetsOut();
+    private void check(
+            PeerPlan peer,
+            SaKey key,
+            IkeSa sa,
+            IkeSaAndRouteSnapshot observed,
+            long now,
+            List<PathAction> actions) {
+        var connection = Objects.requireNonNull(peer.connection());
+        boolean punched = peer.alternates().punch() != null;
+        boolean timedOut = probes.hasTimedOut(peer.address());
+        // The daemon may have followed the peer to a temporary NAT port. After that port has
+        // closed, packets can still arrive from another one.
+        boolean moved = !punched && !connection.remotePorts().contains(sa.remotePort());
         var snapshot = snapshots.get(key);
+        long in =
+                snapshot != null && moved && timedOut ? snapshot.in() : IkeSaQueries.packetsIn(sa);
+        long out = sa.packetsOut();
         if (snapshot == null || snapshot.in() != in || out < snapshot.out()) {
             snapshots.put(key, new CounterSnapshot(in, out, now, CounterSnapshot.NEVER, 0));
             waitingSince.remove(key);
@@ -158,16 +180,39 @@ public final class StaleSaDetector {
             settled &= connecting;
             return;
         }
-        var endpoint = IkeEndpoint.at(sa);
-        if (!connecting) {
+        if (!connecting && connection.initiator()) {
             unresponsive.add(peer.address());
         }
-        if (peer.alternates().punch() != null) {
-            if (waited >= BEHIND_NAT_MILLIS + path.exchangeMillis()) {
+        if (punched) {
+            // HolePuncher ends the attempts to establish a missing tunnel.
+            boolean expires =
+                    connecting
+                            ? sa.initiator()
+                                    && (!connection.initiator()
+                                            || PeerIkeSas.with(peer, observed).isEstablished())
+                            : connection.initiator();
+            if (expires
+                    && (connecting ? now - snapshot.since() : waited)
+                            >= BEHIND_NAT_MILLIS + path.exchangeMillis()) {
                 stale.add(key);
+            } else if (in > 0
+                    && timedOut
+                    && waited >= PathQuality.STALL_MILLIS + path.exchangeMillis()
+                    && reauthenticated.add(key)) {
+                // An initiator behind NAT ignores a new port, but accepts a new SA from it.
+                actions.add(
+                        new PathAction.Reauthenticate(
+                                peer.daemon(),
+                                sa.id(),
+                                sa.connection(),
+                                "no packets arrive, so the NAT port may have changed"));
             }
             return;
         }
+        var endpoint =
+                moved
+                        ? new IkeEndpoint(sa.remoteAddress(), connection.remotePort())
+                        : IkeEndpoint.at(sa);
         ikeProbeTargets.add(endpoint);
         long replies = answers.getOrDefault(endpoint, 0L);
         if (snapshot.firstReplyCount() == CounterSnapshot.NEVER) {

@@ -83,6 +83,9 @@ public final class HolePuncher {
             var known = attempts.get(peer.name());
             boolean isNew = known == null || !known.punch().equals(punch);
             var attempt = known == null || isNew ? new Attempt(punch, now, 0, now) : known;
+            if (known != null && !known.punch().remote().equals(punch.remote())) {
+                stopConnecting(peer, observed, "the peer's NAT mapping has changed", actions);
+            }
             boolean established = !PeerIkeSas.with(peer, observed).planned().isEmpty();
             if (connection.initiator()) {
                 boolean hasRelay = relayed && plan.clusterPaths().canRelayTo(peer);
@@ -124,19 +127,27 @@ public final class HolePuncher {
         if (now - attempt.since() < Math.max(duration, 3 * link.exchangeMillis())) {
             return attempt;
         }
-        observed.with(peer).stream()
-                .filter(IkeSaQueries::isConnecting)
-                .forEach(each ->
-                        actions.add(
-                                SaReconciler.terminate(
-                                        peer.daemon(),
-                                        each,
-                                        "UDP hole punching failed; traffic continues to use"
-                                                + " the relay")));
+        stopConnecting(
+                peer,
+                observed,
+                "UDP hole punching failed; traffic continues to use the relay",
+                actions);
         long backoff =
                 Math.clamp(
                         BACKOFF_FACTOR * attempt.backoff(), BACKOFF_MIN_MILLIS, BACKOFF_MAX_MILLIS);
         return new Attempt(attempt.punch(), now + backoff, backoff, now);
+    }
+
+    private static void stopConnecting(
+            PeerPlan peer,
+            IkeSaAndRouteSnapshot observed,
+            String reason,
+            List<PathAction> actions) {
+        for (var sa : observed.with(peer)) {
+            if (sa.initiator() && IkeSaQueries.isConnecting(sa)) {
+                actions.add(SaReconciler.terminate(peer.daemon(), sa, reason));
+            }
+        }
     }
 
     /**

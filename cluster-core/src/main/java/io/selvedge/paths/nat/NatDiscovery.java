@@ -10,6 +10,7 @@ import io.selvedge.paths.IkeSaQueries;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.StunResult;
+import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.Plan;
 import java.util.Comparator;
@@ -55,6 +56,7 @@ public final class NatDiscovery {
      */
     private static final int MAX_STUN_SERVERS = 2;
 
+    private final ProbeReplyLog probes;
     private final Map<IpAddress, StunResult> answers = new TreeMap<>();
     private Set<IpAddress> queried = Set.of();
     private boolean needed;
@@ -62,6 +64,13 @@ public final class NatDiscovery {
     private long queriedAt;
     private int unanswered;
     private @Nullable NatMapping mapping;
+
+    /** The peers behind NAT whose probes time out, which a changed mapping would explain. */
+    private Set<IpAddress> failing = Set.of();
+
+    public NatDiscovery(ProbeReplyLog probes) {
+        this.probes = probes;
+    }
 
     /** Records a STUN response and returns whether it was the last outstanding response. */
     public boolean onStunResult(StunResult result) {
@@ -97,6 +106,17 @@ public final class NatDiscovery {
                 && (answers.size() == queried.size()
                         || now - queriedAt >= Math.max(TIMEOUT_MILLIS, link.timeoutMillis()))) {
             finishRound(now);
+        }
+        var before = failing;
+        failing =
+                plan.peers().values().stream()
+                        .filter(peer -> peer.alternates().punch() != null)
+                        .map(PeerPlan::address)
+                        .filter(probes::hasTimedOut)
+                        .collect(Collectors.toSet());
+        if (!before.containsAll(failing)) {
+            due = now;
+            unanswered = 0;
         }
         if (!needed || now < due || !queried.isEmpty()) {
             return new TreeSet<>();

@@ -70,7 +70,7 @@ public final class PathSelector {
     private final ProbeTargetSelector probeSchedule;
     private final RelaySelector relays;
     private final EdgeRelayFallback edgeRelays;
-    private final NatDiscovery natDiscovery = new NatDiscovery();
+    private final NatDiscovery natDiscovery;
     private final HolePuncher holePuncher = new HolePuncher();
     private final TcpFallbackDetector tcpFallback = new TcpFallbackDetector();
     private final IkeWorkerFailureDetector workerFallback = new IkeWorkerFailureDetector();
@@ -94,6 +94,7 @@ public final class PathSelector {
     public PathSelector(ProbeReplyLog probes) {
         this.probes = probes;
         this.staleSas = new StaleSaDetector(probes);
+        this.natDiscovery = new NatDiscovery(probes);
         this.tunnels = new SaReconciler(staleSas);
         this.probeSchedule = new ProbeTargetSelector(probes);
         this.relays = new RelaySelector(probes);
@@ -105,7 +106,7 @@ public final class PathSelector {
      */
     public PathDecision step(Plan plan, IkeSaAndRouteSnapshot observed, long now) {
         var actions = new ArrayList<PathAction>();
-        staleSas.step(plan, observed, now);
+        staleSas.step(plan, observed, now, actions);
         var unresponsive = staleSas.unresponsivePeers();
         relays.step(plan, observed, unresponsive, now, actions);
         var abandoned = new TreeMap<String, String>();

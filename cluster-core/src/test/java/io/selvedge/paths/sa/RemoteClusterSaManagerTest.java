@@ -76,6 +76,8 @@ class RemoteClusterSaManagerTest {
                                                             .remoteAddresses()
                                                             .getFirst();
                                     case PathAction.Terminate each -> "terminate " + each.saId();
+                                    case PathAction.Reauthenticate each ->
+                                            "reauthenticate " + each.saId();
                                     case PathAction.Rekey each -> "rekey " + each.childId();
                                     case PathAction.AddTransitSa _ -> "widen";
                                 })

@@ -107,7 +107,7 @@ final class FakeEdge {
         var transit = Objects.requireNonNull(connection.transit());
         switch (action) {
             case PathAction.Terminate _ -> established.remove(peer.name());
-            case PathAction.Initiate _ ->
+            case PathAction.Initiate _, PathAction.Reauthenticate _ ->
                     put(
                             peer,
                             ++lastId,

@@ -16,11 +16,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -116,6 +118,57 @@ class PathsIT {
     @Order(2)
     void punchesNewHoleWhenNatMappingChanges() {
         remapEdge2(15_500);
+    }
+
+    /** The NAT of edge6 accepts edge7's new port, so their tunnel still works in one direction. */
+    @Test
+    @Order(2)
+    void recoversWithinTenSecondsWhenNatPortChangesUnderTraffic() {
+        awaitDirect(List.of("3-7", "6-7"));
+        // strongSwan follows a peer to a new port at its second IKE request. A rekey uses two.
+        var children = childIds("edge7");
+        children.forEach(id -> swanctl("edge7", "direct", "--rekey", "--child-id", id));
+        until(
+                "edge7 has rekeyed its tunnels",
+                () -> Collections.disjoint(children, childIds("edge7")));
+        var pingers = List.of(fabric.ping("edge3", "edge7"), fabric.ping("edge6", "edge7"));
+        try {
+            LabUnderTest.awaitAnswered(pingers, TIMEOUT);
+            fabric.run(
+                    "box-campus",
+                    "nft",
+                    """
+                    table ip remap {
+                      chain forget { type filter hook prerouting priority raw; udp dport 24501 drop; ct zone set 1; }
+                      chain in { type nat hook prerouting priority -110; ip daddr %1$s udp dport 24601 dnat to 192.168.6.17:4500; }
+                      chain out { type nat hook postrouting priority 90; ip saddr 192.168.6.17 udp sport 4500 snat to %1$s:24601; }
+                    }
+                    """
+                            .formatted(outsideAddress("box-campus")));
+
+            assertThat(
+                            Await.within(
+                                    Duration.ofSeconds(10),
+                                    () ->
+                                            Stream.of("edge3", "edge6")
+                                                    .allMatch(peer ->
+                                                            listSas(peer, "direct")
+                                                                    .contains("[24601]"))))
+                    .as("both peers have a tunnel to the new port")
+                    .isTrue();
+            LabUnderTest.awaitAnswered(pingers, FAILOVER_TIMEOUT);
+            awaitDirect(List.of("3-7", "6-7"));
+            var reports = Pinger.stop(pingers);
+            fabric.logMeasurement("changed NAT port: " + reports);
+            assertThat(reports)
+                    .allSatisfy(report ->
+                            assertThat(report.lostAt())
+                                    .as("lost pings, 50 ms apart")
+                                    .hasSizeLessThan(200));
+        } finally {
+            pingers.forEach(Pinger::close);
+        }
+        assertThat(ping("edge6", "edge7")).contains(DIRECT_TTL);
     }
 
     @Test
@@ -351,9 +404,7 @@ class PathsIT {
     @Order(9)
     void reachesEdgeAtPortOfItsPublicAddress(@TempDir Path directory) throws IOException {
         forwardPort("box-office", 4569, "192.168.3.13");
-        var outside =
-                fabric.run("box-office", "ip", "-4", "-o", "address", "show", "wan")
-                        .replaceAll("(?s).* inet ([0-9.]+).*", "$1");
+        var outside = outsideAddress("box-office");
         var nodes =
                 Files.readString(EXAMPLE.resolve("nodes.yaml"))
                         .replace(
@@ -366,6 +417,19 @@ class PathsIT {
         awaitDirect(List.of("1-3"));
         assertThat(listSas("edge1", "direct")).contains(outside + "[4569]");
         assertThat(ping("edge1", "edge3")).contains(DIRECT_TTL);
+    }
+
+    private String outsideAddress(String gateway) {
+        return fabric.run(gateway, "ip", "-4", "-o", "address", "show", "wan")
+                .replaceAll("(?s).* inet ([0-9.]+).*", "$1");
+    }
+
+    private List<String> childIds(String edge) {
+        return Pattern.compile("#(\\d+), reqid \\d+, INSTALLED")
+                .matcher(listSas(edge, "direct"))
+                .results()
+                .map(match -> match.group(1))
+                .toList();
     }
 
     private void forwardPort(String gateway, int port, String to) {
@@ -496,13 +560,18 @@ class PathsIT {
     }
 
     private String listSas(String node, String daemon) {
+        return swanctl(node, daemon, "--list-sas");
+    }
+
+    private String swanctl(String node, String daemon, String... arguments) {
+        var uri =
+                "unix://%s/nodes/%s/data/%s/charon.vici"
+                        .formatted(fabric.lab().files(), node, daemon);
         return fabric.run(
                 node,
-                "swanctl",
-                "--list-sas",
-                "--uri",
-                "unix://%s/nodes/%s/data/%s/charon.vici"
-                        .formatted(fabric.lab().files(), node, daemon));
+                Stream.of(List.of("swanctl"), List.of(arguments), List.of("--uri", uri))
+                        .flatMap(List::stream)
+                        .toArray(String[]::new));
     }
 
     private String activeConnector(String edge) {

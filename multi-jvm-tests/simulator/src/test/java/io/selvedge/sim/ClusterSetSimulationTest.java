@@ -145,9 +145,28 @@ class ClusterSetSimulationTest {
     @Test
     void memberWithNatConnectsDirectlyAndSurvivesNatReset() {
         var world = start(NAT, PUBLIC, false, new NatReset(READY + 1, 1));
+        world.underlay().useStickyPorts();
         assertConvergedAt(world, 22_000);
         assertConvergedAt(world, 45_000);
         assertThat(route(world, FIRST, SECOND)).isEqualTo(RemoteClusterRoutes.State.DIRECT);
+    }
+
+    @Test
+    void edgesWithNatReturnToTheirDirectTunnelAfterNatReset() {
+        for (int site : List.of(3, 4)) {
+            var sites = List.of(PUBLIC, PUBLIC, PUBLIC, HOME_ROUTER, HOME_ROUTER);
+            var world =
+                    start(
+                            scenario(sites, List.of(0, 3, 4), false, new NatReset(READY + 1, site)),
+                            BugInjectionHooks.PRODUCTION);
+            world.underlay().useStickyPorts();
+            assertConvergedAt(world, READY + 10_000);
+            assertThat(
+                            List.of(
+                                    send(world, FIRST_EDGE, SECOND_EDGE),
+                                    send(world, SECOND_EDGE, FIRST_EDGE)))
+                    .containsOnly(new PacketVerdict.Delivered(true));
+        }
     }
 
     @Test

@@ -42,6 +42,9 @@ public interface IpsecBackend extends Driver<IpsecResource> {
      */
     void rekey(long child) throws IOException;
 
+    /** Starts replacing an IKE SA, if it exists. It remains until the new one is established. */
+    void reauthenticate(long id) throws IOException;
+
     /** Deletes an IKE SA and its CHILD_SAs without waiting for the peer to respond. */
     void terminate(long id) throws IOException;
 

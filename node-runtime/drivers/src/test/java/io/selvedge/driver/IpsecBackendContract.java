@@ -392,6 +392,21 @@ public abstract class IpsecBackendContract {
         left().rekey(Integer.MAX_VALUE);
     }
 
+    @Test
+    void responderReplacesIkeSaByReauthentication() throws IOException {
+        connect();
+        long old = right().listSas().getFirst().id();
+
+        right().reauthenticate(old);
+
+        untilAsserted(() -> {
+            assertEstablished(left());
+            assertEstablished(right());
+            assertThat(right().listSas()).allMatch(sa -> sa.id() > old && sa.initiator());
+        });
+        right().reauthenticate(old);
+    }
+
     private List<Long> childSasTo(SortedSet<Cidr> remote) throws IOException {
         return left().listSas().stream()
                 .flatMap(each -> each.children().stream())

@@ -222,6 +222,17 @@ public final class SimIkeDaemon {
         }
     }
 
+    /** Negotiates a new IKE SA with the current endpoint of an IKE SA, and then deletes that SA. */
+    public void reauthenticate(long id) {
+        var old = sas.get(id);
+        if (old != null) {
+            var sa = add(old.connection, true, old.remote);
+            sa.replaces = id;
+            request(sa, new InitRequest(sa.spi));
+            changed();
+        }
+    }
+
     private void startHandshake(Connection connection) {
         if (!connection.remoteAddresses().isEmpty()) {
             var remote = new UdpEndpoint(connection.remoteAddresses().getFirst(), port(connection));
@@ -311,9 +322,11 @@ public final class SimIkeDaemon {
             var addresses = sa.connection.remoteAddresses();
             sa.rounds++;
             sa.local = underlay.addressOf(node);
-            sa.remote =
-                    new UdpEndpoint(
-                            addresses.get(sa.rounds % addresses.size()), port(sa.connection));
+            if (!addresses.isEmpty()) {
+                sa.remote =
+                        new UdpEndpoint(
+                                addresses.get(sa.rounds % addresses.size()), port(sa.connection));
+            }
             request(sa, new InitRequest(sa.spi));
             return;
         }
@@ -331,6 +344,7 @@ public final class SimIkeDaemon {
         sa.remoteSelectors = remote;
         sa.establishedAt = timeline.now();
         sa.pending = null;
+        terminate(sa.replaces);
         scheduleDpd(sa);
         changed();
     }
@@ -363,7 +377,7 @@ public final class SimIkeDaemon {
             case InitReply(var spi) -> handshakes.onInitReply(bySpi.get(spi));
             case AuthRequest request -> handshakes.onAuthRequest(from, request, timeline.now());
             case AuthReply reply -> handshakes.onAuthReply(bySpi.get(reply.initiatorSpi()), reply);
-            case Dpd(var spi, var isReply) -> onDpd(onInbound(spi, from), isReply);
+            case Dpd(var spi, var isReply) -> onDpd(onInbound(spi, from), from, isReply);
             case CreateChild message -> createChild(onInbound(message.spi(), from), message);
             case Probe(var isReply) -> {
                 if (!isReply) {
@@ -377,7 +391,7 @@ public final class SimIkeDaemon {
                 }
             }
             case Esp(var spi, var inner) -> {
-                var sa = onInbound(spi, from);
+                var sa = underlay.hasStickyPorts() ? bySpi.get(spi) : onInbound(spi, from);
                 if (sa == null || !sa.acceptsInbound(inner.source(), inner.destination())) {
                     return null;
                 }
@@ -388,12 +402,12 @@ public final class SimIkeDaemon {
         return null;
     }
 
-    private void onDpd(@Nullable SimIkeSa sa, boolean isReply) {
+    private void onDpd(@Nullable SimIkeSa sa, UdpEndpoint from, boolean isReply) {
         if (sa == null) {
             return;
         }
         if (!isReply) {
-            send(sa, new Dpd(sa.peerSpi, true));
+            reply(from, new Dpd(sa.peerSpi, true));
         } else if (sa.pending instanceof Dpd) {
             sa.pending = null;
         }
@@ -401,7 +415,8 @@ public final class SimIkeDaemon {
 
     /**
      * Returns the established IKE SA for an incoming packet, or null, and notes that the peer is
-     * alive. Updates the peer's address and port if its NAT mapping has changed.
+     * alive. Updates the peer's address and port, except in an initiator behind NAT with sticky
+     * ports.
      */
     private @Nullable SimIkeSa onInbound(long spi, UdpEndpoint from) {
         var sa = bySpi.get(spi);
@@ -409,7 +424,8 @@ public final class SimIkeDaemon {
             return null;
         }
         sa.lastInboundAt = timeline.now();
-        if (!sa.remote.equals(from)) {
+        boolean sticky = underlay.hasStickyPorts() && sa.initiator && underlay.isBehindNat(node);
+        if (!sa.remote.equals(from) && !sticky) {
             sa.remote = from;
             changed();
         }

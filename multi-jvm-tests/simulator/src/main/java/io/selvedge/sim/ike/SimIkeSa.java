@@ -23,6 +23,10 @@ public final class SimIkeSa {
     IpAddress local;
     UdpEndpoint remote;
     long peerSpi;
+
+    /** The ID of the IKE SA that is deleted when this one is established, or 0. */
+    long replaces;
+
     boolean established;
 
     /** The ID of the primary CHILD_SA. Newer CHILD_SAs have higher IDs. */

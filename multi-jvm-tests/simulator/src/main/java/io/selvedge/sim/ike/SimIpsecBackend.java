@@ -108,6 +108,13 @@ public final class SimIpsecBackend implements IpsecBackend {
     }
 
     @Override
+    public void reauthenticate(long id) throws IOException {
+        faults.step();
+        faults.beforeQuery();
+        daemon.reauthenticate(id);
+    }
+
+    @Override
     public void terminate(long id) throws IOException {
         faults.step();
         faults.beforeQuery();

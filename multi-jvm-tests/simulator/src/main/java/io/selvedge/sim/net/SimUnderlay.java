@@ -26,6 +26,7 @@ public final class SimUnderlay {
     private final TreeMap<Integer, SimNat> nats = new TreeMap<>();
     private final Map<IpAddress, Integer> natSites = new HashMap<>();
     private final Map<Integer, Uplink> uplinks = new HashMap<>();
+    private boolean stickyPorts;
     private LinkFaults faults = LinkFaults.NONE;
     private Receiver receiver = (_, _, _, _, _) -> {};
 
@@ -185,6 +186,18 @@ public final class SimUnderlay {
 
     public boolean isCut(int from, int to) {
         return link(from, to).cuts > 0;
+    }
+
+    /**
+     * Makes the IKE daemons keep a peer's old port as strongSwan does with userspace ESP. By
+     * default, they follow the source of every packet, as a responder with kernel ESP does.
+     */
+    public void useStickyPorts() {
+        stickyPorts = true;
+    }
+
+    public boolean hasStickyPorts() {
+        return stickyPorts;
     }
 
     /** Clears all mappings of a site's NAT gateway, if the site has one. */

@@ -207,7 +207,7 @@ public final class PacketTracer {
      * @param survives whether both the request and the reply escape random packet loss
      * @return whether the request is answered
      */
-    boolean probe(
+    public boolean probe(
             int from, IpAddress source, IpAddress to, OverlayPacket.Kind kind, boolean survives) {
         var echo = new OverlayPacket(source, to, kind, 84, null);
         if (!survives) {

@@ -49,6 +49,7 @@ final class SimProber implements Prober {
     private final ProbeRateController probeRate;
     private final Runnable onAlert = this::restart;
     private final Set<IpAddress> answering = new HashSet<>();
+    private final Set<IpAddress> failed = new HashSet<>();
     private SortedSet<IpAddress> watched = new TreeSet<>();
     private SortedSet<IpAddress> idleTargets = new TreeSet<>();
     private int round;
@@ -134,9 +135,15 @@ final class SimProber implements Prober {
             } else if (world.packetTracer().probe(node.number(), source, address, kind, survives)) {
                 answering.add(address);
                 node.later(world.roundTripMillis(), () -> listener.answered(address, 0));
+                if (failed.remove(address)) {
+                    probeRate.startFastMode(); // Confirms the recovery with more than one reply.
+                }
             } else {
                 node.later(timeoutMillis(address), () -> listener.missed(address));
                 if (answering.remove(address)) {
+                    if (survives) {
+                        failed.add(address);
+                    }
                     probeRate.startFastMode();
                 }
             }

@@ -450,16 +450,25 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     }
 
     @Override
+    public void reauthenticate(long id) throws IOException {
+        callForSa("rekey", id, ViciMessage.builder().put("reauth", "yes"));
+    }
+
+    @Override
     public void terminate(long id) throws IOException {
-        var request =
+        callForSa(
+                "terminate",
+                id,
                 ViciMessage.builder()
-                        .put("ike-id", Long.toString(id))
                         .put("force", "yes")
                         .put("timeout", "-1")
-                        .put("loglevel", "-1")
-                        .build();
+                        .put("loglevel", "-1"));
+    }
+
+    private void callForSa(String command, long id, ViciMessage.Builder request)
+            throws IOException {
         try {
-            vici.call("terminate", request);
+            vici.call(command, request.put("ike-id", Long.toString(id)).build());
         } catch (ViciCommandException rejection) {
             if (listSas().stream().anyMatch(sa -> sa.id() == id)) {
                 throw rejection;

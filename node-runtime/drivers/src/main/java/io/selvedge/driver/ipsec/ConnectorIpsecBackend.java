@@ -65,6 +65,14 @@ public final class ConnectorIpsecBackend implements IpsecBackend {
     }
 
     @Override
+    public void reauthenticate(long id) throws IOException {
+        var owningBackend = owningBackend(id);
+        if (owningBackend != null) {
+            owningBackend.reauthenticate(Integer.toUnsignedLong((int) id));
+        }
+    }
+
+    @Override
     public void terminate(long id) throws IOException {
         var owningBackend = owningBackend(id);
         if (owningBackend != null) {

@@ -127,6 +127,11 @@ public final class OnDemandCharon {
         }
 
         @Override
+        public void reauthenticate(long id) throws IOException {
+            open().reauthenticate(id);
+        }
+
+        @Override
         public void terminate(long id) throws IOException {
             open().terminate(id);
         }

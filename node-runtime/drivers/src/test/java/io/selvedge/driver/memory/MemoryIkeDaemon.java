@@ -139,6 +139,18 @@ public final class MemoryIkeDaemon {
         renewTransitChildSa(sa -> sa.connection.equals(connection) && sa.transit == 0);
     }
 
+    void reauthenticate(long id) {
+        var old = ikeSas.get(id);
+        if (old != null) {
+            var sa = new Sa(++lastId, old.connection, true);
+            ikeSas.put(sa.id, sa);
+            attempt(sa);
+            if (sa.established != null) {
+                terminate(id);
+            }
+        }
+    }
+
     void rekey(long child) {
         renewTransitChildSa(sa -> sa.transit == child);
     }

@@ -97,6 +97,11 @@ public final class MemoryIpsec implements IpsecBackend {
     }
 
     @Override
+    public void reauthenticate(long id) {
+        daemon.reauthenticate(id);
+    }
+
+    @Override
     public void terminate(long id) {
         daemon.terminate(id);
     }

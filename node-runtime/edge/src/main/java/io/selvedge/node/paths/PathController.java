@@ -524,6 +524,7 @@ public final class PathController implements AutoCloseable {
                 case PathAction.AddTransitSa(_, var connection, _) ->
                         backend.initiateTransit(connection);
                 case PathAction.Rekey(_, var child, _, _) -> backend.rekey(child);
+                case PathAction.Reauthenticate(_, var id, _, _) -> backend.reauthenticate(id);
                 case PathAction.Terminate(_, var id, _, _) -> backend.terminate(id);
             }
         } catch (IOException failed) {
