@@ -168,6 +168,10 @@ public sealed interface Payload
             return isEdge() && roles.contains(Role.RELAY);
         }
 
+        public boolean isSpare() {
+            return roles.contains(Role.SPARE);
+        }
+
         /**
          * Returns the address at which remote pods reach the node's host: the gateway of its first
          * pod CIDR. Returns null if the node has no pod CIDR.

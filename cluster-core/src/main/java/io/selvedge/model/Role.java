@@ -18,7 +18,10 @@ public enum Role {
      */
     RELAY,
     /** A connector that nodes use only if they have no other. */
-    DRAINING;
+    DRAINING,
+
+    /** An edge that was enrolled in advance. It is no fault if it is switched off. */
+    SPARE;
 
     @Override
     public String toString() {

@@ -20,6 +20,11 @@ public record PeerHealth(
         @Nullable Fault fault,
         PathQuality quality) {
 
+    /** Returns whether the peer is a spare that does not respond, which is no fault. */
+    public boolean isIdleSpare() {
+        return Fault.IDLE_SPARE.equals(fault);
+    }
+
     /**
      * The first problem on the path that stops packets to a peer.
      *
@@ -32,6 +37,12 @@ public record PeerHealth(
         public static final Fault DIAGNOSING =
                 new Fault(
                         FailureStage.TUNNEL, "no tunnel is established; diagnosing the cause", "");
+
+        /** The explanation for a spare that does not respond. */
+        public static final Fault IDLE_SPARE =
+                new Fault(
+                        FailureStage.TUNNEL,
+                        Problem.warning("the peer is a spare, and is switched off or unreachable"));
 
         /** Creates a fault that is attributed to this host if its step is on this host. */
         public Fault(FailureStage step, Problem problem) {

@@ -23,8 +23,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Compares the recorded outages with the connectors' reports. An edge is offline if it has been
- * connected before, and no running connector reaches it.
+ * Compares the recorded outages with the connectors' reports. An edge is offline if it is a spare
+ * or has been connected before, and no running connector reaches it.
  *
  * @param status contains at least the nodes and the tunnels of the connectors
  * @param recorded the start of each recorded outage, by site and node name
@@ -80,6 +80,11 @@ public record SiteOutages(FabricStatus status, Map<String, Map<String, Instant>>
             Set<String> connectors, Map<String, Instant> lost, Instant now) {
         var failed = new HashMap<String, Instant>();
         var reached = reached(connectors, failed);
+        if (!connectors.isEmpty()) {
+            status.nodes().stream()
+                    .filter(SiteOutages::isSpare)
+                    .forEach(spare -> failed.putIfAbsent(spare.name(), now));
+        }
         failed.keySet().removeAll(reached);
         lost.keySet().retainAll(failed.keySet());
         failed.forEach(lost::putIfAbsent);
@@ -99,7 +104,7 @@ public record SiteOutages(FabricStatus status, Map<String, Map<String, Instant>>
             var names = nodes.stream().map(FabricStatus.Node::name).toList();
             var began =
                     nodes.stream()
-                            .filter(node -> node.health() != null)
+                            .filter(node -> node.health() != null || isSpare(node))
                             .map(FabricStatus.Node::name)
                             .filter(node -> lost.containsKey(node) && !known.contains(node))
                             .toList();
@@ -121,6 +126,10 @@ public record SiteOutages(FabricStatus status, Map<String, Map<String, Instant>>
             add(commands, site, Status.REMOVED, left, false, now);
         });
         return commands;
+    }
+
+    private static boolean isSpare(FabricStatus.Node node) {
+        return node.roles().contains(Role.SPARE.toString());
     }
 
     /**

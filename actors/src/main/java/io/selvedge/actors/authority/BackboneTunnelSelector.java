@@ -105,7 +105,8 @@ public final class BackboneTunnelSelector {
     private static @Nullable Candidate candidate(@Nullable NodeIntent node) {
         if (node == null
                 || !node.roles().contains(Role.EDGE)
-                || node.roles().contains(Role.CONNECTOR)) {
+                || node.roles().contains(Role.CONNECTOR)
+                || node.roles().contains(Role.SPARE)) {
             return null;
         }
         return new Candidate(

@@ -41,8 +41,7 @@ public final class ProvisionalRevocation {
     }
 
     /** Returns whether a record is a provisional revocation. */
-    public static boolean matches(SignedRecord record) {
-        return record.header().type().equals(RecordType.REVOCATION)
-                && record.version().equals(VERSION);
+    public static boolean matches(RecordHeader header) {
+        return header.type().equals(RecordType.REVOCATION) && header.version().equals(VERSION);
     }
 }

@@ -34,7 +34,7 @@ public final class RecordRecovery {
         var known = published;
         for (var record : found) {
             if (record.header().writer().equals(authority)
-                    && !ProvisionalRevocation.matches(record)
+                    && !ProvisionalRevocation.matches(record.header())
                     && known.lacks(record)) {
                 missing.add(record);
                 known = known.recovered(record);

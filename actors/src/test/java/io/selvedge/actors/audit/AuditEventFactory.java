@@ -71,7 +71,8 @@ public final class AuditEventFactory {
                 new NodeIntent(
                         name,
                         "",
-                        new TreeSet<>(List.of(role)),
+                        new TreeSet<>(
+                                role == Role.SPARE ? List.of(Role.EDGE, role) : List.of(role)),
                         site,
                         "",
                         "",

@@ -139,6 +139,16 @@ abstract class JdbcAuditTrailContract extends AuditTrailContract {
         return events.stream().map(event -> event.entry().message()).toList();
     }
 
+    @Test
+    void recordsOutageOfSpareThatHasNeverConnected() throws Exception {
+        recordShop();
+        record(List.of(factory.declared(6, "e6", "shop", Role.SPARE, 0)));
+
+        assertThat(detectOutages(2, "c1", "c2")).isEmpty();
+        assertThat(detectOutages(3, "c1", "c2")).containsExactly("e6 at site shop: offline");
+        assertThat(detectOutages(4, "c1", "c2")).isEmpty();
+    }
+
     private List<String> messages(String name) {
         var result =
                 trail().history(

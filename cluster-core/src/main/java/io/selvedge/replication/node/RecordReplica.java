@@ -4,6 +4,7 @@ package io.selvedge.replication.node;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
@@ -214,10 +215,31 @@ public final class RecordReplica {
                         GarbageRecordFinder.all(records(), view), this::isGarbage),
                 now,
                 random);
-        publish(enrollment, now, random);
+        publish(applicable(enrollment), now, random);
         view = clusterSet.withRemoteEdges(view, now); // the first plan must retain their tunnels
         updateView(now, random);
         return effects.drain();
+    }
+
+    /**
+     * Omits the Communities and edges in a spare's enrollment that the node has stopped
+     * replicating. No peer would update them.
+     */
+    private Collection<SignedRecord> applicable(Collection<SignedRecord> enrollment) {
+        if (view.grant(self.subject()) == null) {
+            return enrollment;
+        }
+        var subscriptions = view.subscriptions(self.subject());
+        return enrollment.stream()
+                .filter(record -> subscriptions.covers(record.scope()) || !isAboutEdges(record))
+                .toList();
+    }
+
+    private static boolean isAboutEdges(SignedRecord record) {
+        return record.scope() instanceof Scope.OfCommunity
+                || (record.decode().map(DecodedRecord::payload).orElse(null)
+                                instanceof NodeGrant grant
+                        && grant.isEdge());
     }
 
     /** Processes one input and returns the effects that the caller must execute in order. */

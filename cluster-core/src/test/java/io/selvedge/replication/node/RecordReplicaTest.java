@@ -87,6 +87,33 @@ class RecordReplicaTest {
     }
 
     @Test
+    void restoresOnlyThoseEnrolledEdgesThatItStillReplicates() {
+        assertThat(node.view().grant(TestRecords.node(2))).isNotNull();
+        var moved = grant(17);
+        var left =
+                publish(
+                        AUTHORITY,
+                        OTHERS,
+                        "community:others",
+                        new Payload.Community("others", new TreeSet<>()));
+        enrollment.addAll(List.of(moved, left));
+        node.records().records(TestRecords.scope(2)).forEach(node.records()::remove);
+
+        node =
+                new RecordReplica(
+                        self(1),
+                        node.records(),
+                        new RecordVersion(1, 64),
+                        new RecordVerifier(),
+                        settings());
+        node.start(enrollment, NOW, random);
+
+        assertThat(node.records().scopes())
+                .contains(TestRecords.scope(2))
+                .doesNotContain(moved.scope(), left.scope());
+    }
+
+    @Test
     void reservesVersionsAndStoresBeforeSending() {
         node.on(
                 new ReplicaInput.ReachablePeersChanged(new TreeSet<>(Set.of(TestRecords.node(0)))),

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.join.Invitation;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.socket.LineClient;
@@ -25,12 +26,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests enrollment on two hosts using only {@code selvedge enroll} and {@code selvedge node},
+ * Tests enrollment on three hosts using only {@code selvedge enroll} and {@code selvedge node},
  * without the lab. Requires root.
  */
 @Tag("lab")
 class EnrollmentIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(150);
+    private static final int HOSTS = 3;
+
+    /** The number of the namespace whose bridge connects the hosts. */
+    private static final int SWITCH = 0;
+
     private static final String PREFIX = "selvenrol" + ProcessHandle.current().pid();
     private static final String FABRIC =
             """
@@ -48,11 +54,14 @@ class EnrollmentIT {
 
     @BeforeEach
     void createHosts() throws IOException, InterruptedException {
-        for (int i = 1; i <= 2; i++) {
+        run("ip netns add " + netns(SWITCH));
+        run("ip -n %s link add lan up type bridge mcast_snooping 0".formatted(netns(SWITCH)));
+        for (int i = 1; i <= HOSTS; i++) {
             run("ip netns add " + netns(i));
-        }
-        run("ip link add eth0 netns %s type veth peer eth0 netns %s".formatted(netns(1), netns(2)));
-        for (int i = 1; i <= 2; i++) {
+            run(
+                    "ip link add eth0 netns %s type veth peer port%d netns %s"
+                            .formatted(netns(i), i, netns(SWITCH)));
+            run("ip -n %s link set port%d master lan up".formatted(netns(SWITCH), i));
             run("ip -n %s link set lo up".formatted(netns(i)));
             run("ip -n %s address add 10.88.0.%d/24 dev eth0".formatted(netns(i), i));
             run("ip -n %s link set eth0 up".formatted(netns(i)));
@@ -69,7 +78,7 @@ class EnrollmentIT {
      */
     @AfterEach
     void deleteHosts() throws IOException, InterruptedException {
-        for (int i = 1; i <= 2; i++) {
+        for (int i = 1; i <= HOSTS; i++) {
             for (var pid : run("ip netns pids " + netns(i)).lines().toList()) {
                 var process = ProcessHandle.of(Long.parseLong(pid.strip()));
                 process.ifPresent(ProcessHandle::destroyForcibly);
@@ -112,6 +121,61 @@ class EnrollmentIT {
                                         + " --from cloud1 --to enrolled"))
                 .contains("edge2: ");
         assertThat(directory.resolve("enrolled/edge2/records")).isRegularFile();
+    }
+
+    @Test
+    void replacesNodeWithSpareWhileTheCloudIsCut() throws IOException, InterruptedException {
+        var edge = "selvedge.io/site: quay, node-role.kubernetes.io/edge";
+        declare("edge1", edge, 1);
+        declare("spare", "selvedge.io/spare: 'true', " + edge, 2);
+        Files.writeString(
+                directory.resolve("intent/community.yaml"),
+                """
+                apiVersion: fabedge.io/v1alpha1
+                kind: Community
+                metadata: { name: quay }
+                spec: { members: [harbour.edge1, harbour.spare] }
+                """);
+        selvedge("enroll root --to root");
+        selvedge("enroll authority --fabric harbour --root root --to authority");
+        selvedge("enroll node --authority authority --manifests intent --to enrolled");
+        start(1, "cloud1", authoritySettings());
+        start(2, "edge1", "");
+        awaitStatus("edge1", "the peer is a spare");
+        for (var node : List.of("edge1", "cloud1")) {
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() ->
+                            assertThat(selvedge("doctor --config %s.conf".formatted(node)))
+                                    .doesNotContain(" ! ", "tunnel to spare"));
+        }
+        assertThat(cloud("revoke", "edge1", "--prepare", "edge1.revocation"))
+                .contains("is not revoked yet");
+
+        run("ip -n %s link set port1 nomaster".formatted(netns(SWITCH)));
+        start(3, "spare", "");
+        awaitStatus("spare", "\"peer\":\"edge1\",\"state\":\"up\",\"path\":\"lan\"");
+        assertThat(selvedge("revoke --yes --from edge1.revocation --config spare.conf"))
+                .contains("of edge1");
+        await().atMost(TIMEOUT)
+                .untilAsserted(
+                        () -> assertThat(status("spare")).doesNotContain("\"peer\":\"edge1\""));
+        assertThat(cloud("get", "enrollments")).doesNotContainPattern("edge1 +revoked");
+
+        run("ip -n %s link set port1 master lan".formatted(netns(SWITCH)));
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> {
+                    assertThat(new AuthorityDirectory(directory.resolve("authority")).deniedNodes())
+                            .as("the nodes whose tokens are rejected")
+                            .containsExactly("edge1");
+                    assertThat(cloud("get", "enrollments")).containsPattern("edge1 +revoked");
+                    assertThat(cloud("history", "edge1")).containsPattern("revo[kc]");
+                });
+    }
+
+    private void awaitStatus(String node, String text) {
+        await().atMost(TIMEOUT)
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .untilAsserted(() -> assertThat(status(node)).contains(text));
     }
 
     /** Checks that the second host can join with invitations that the running cloud node issues. */

@@ -10,6 +10,7 @@ import io.selvedge.enrollment.OnlineGrantAwaiter;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Path;
 import java.time.Duration;
 import picocli.CommandLine.Mixin;
 
@@ -24,6 +25,11 @@ final class CloudNodeOptions {
 
     NodeSettings settings() {
         return manifests.location().node();
+    }
+
+    /** Returns the socket of the selected node, which need not be a cloud node. */
+    Path socket() {
+        return NodeSettings.socketOf(manifests.config());
     }
 
     OnlineGrantAwaiter runningAuthority() {

@@ -3,10 +3,13 @@
 package io.selvedge.cli;
 
 import io.selvedge.actors.publication.ProvisionalRevocation;
-import io.selvedge.cli.kube.ConfirmationPrompt;
+import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.cli.kube.AtomicPrivateFileWriter;
+import io.selvedge.cli.node.LocalRevokeCommand;
 import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
+import io.selvedge.cli.support.ConfirmationPrompt;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.NodeEnrollment;
@@ -19,6 +22,7 @@ import io.selvedge.node.RevocationReceiver;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
@@ -45,7 +50,10 @@ import picocli.CommandLine.Spec;
             "Run this on the cloud node that reads the manifests, with a node name"
                     + " or a key prefix:",
             "  selvedge revoke edge9",
-            "  selvedge revoke 3f0a91c2 --yes"
+            "  selvedge revoke 3f0a91c2 --yes",
+            "To sign a revocation now, and use it later on any node without the cloud:",
+            "  selvedge revoke edge9 --prepare edge9.revocation",
+            "  selvedge revoke --from edge9.revocation"
         })
 final class RevokeCommand implements Callable<Integer> {
     @Mixin private CloudNodeOptions node = new CloudNodeOptions();
@@ -53,17 +61,33 @@ final class RevokeCommand implements Callable<Integer> {
     @Mixin private ConfirmationPrompt prompt = new ConfirmationPrompt();
 
     @Parameters(
+            arity = "0..1",
             paramLabel = "NODE|KEY",
             description =
                     "Node name, or at least the first eight hex digits of a key as"
                             + " shown by 'selvedge get enrollments'.")
     private String nameOrKey = "";
 
+    @Option(
+            names = "--prepare",
+            paramLabel = "FILE",
+            description =
+                    "Write a signed revocation of the node's current keys to a new file, and revoke nothing yet.")
+    private @Nullable Path prepare;
+
+    @Option(names = "--from", paramLabel = "FILE", description = LocalRevokeCommand.FROM_HELP)
+    private @Nullable Path from;
+
     @Mixin private DryRunOption dryRun = new DryRunOption();
     @Spec private CommandSpec spec = CommandSpec.create();
 
     @Override
-    public Integer call() throws IOException {
+    public Integer call() throws IOException, InterruptedException {
+        requireOneTarget();
+        if (from != null) {
+            return LocalRevokeCommand.apply(
+                    from, node.socket(), prompt, dryRun, spec.commandLine().getOut());
+        }
         var enrollment = node.enrollment();
         var records = node.runningAuthority().storedRecords();
         var target = findNode(enrollment, records);
@@ -75,6 +99,9 @@ final class RevokeCommand implements Callable<Integer> {
                                     + " First restore a backup of the authority on a replacement host"
                                     + " (see docs/how-to/back-up-and-restore.md), then run this command there")
                             .formatted(name));
+        }
+        if (prepare != null) {
+            return prepare(prepare, enrollment, records, name);
         }
         if (dryRun.isSet()) {
             return dryRun.report(
@@ -103,7 +130,66 @@ final class RevokeCommand implements Callable<Integer> {
 
     /** Asks for confirmation on the workstation, before the command is forwarded to a pod. */
     void confirmIn(String cluster) {
-        prompt.confirm("permanently revoke the keys of %s in %s".formatted(nameOrKey, cluster));
+        requireOneTarget();
+        if (prepare == null) {
+            prompt.confirm(
+                    "permanently revoke the keys of %s in %s"
+                            .formatted(from == null ? nameOrKey : "the node in " + from, cluster));
+        }
+    }
+
+    private void requireOneTarget() {
+        if (from == null ? nameOrKey.isEmpty() : !nameOrKey.isEmpty() || prepare != null) {
+            throw new CommandException(
+                    ExitCode.USAGE,
+                    "specify either NODE|KEY, optionally with --prepare FILE, or only --from FILE");
+        }
+    }
+
+    private int prepare(
+            Path file, NodeEnrollment enrollment, List<SignedRecord> records, String name)
+            throws IOException {
+        var keys =
+                new RegistrationStore(enrollment.authority().registrations()).of(name).validKeys();
+        var revocation = keys == null ? null : sign(enrollment, records, name, keys.recordKey());
+        if (revocation == null) {
+            throw new CommandException(
+                    ExitCode.NOT_FOUND,
+                    "%s has no valid keys; let it join, and then prepare its revocation"
+                            .formatted(name));
+        }
+        var out = spec.commandLine().getOut();
+        if (dryRun.isSet()) {
+            return dryRun.report(out, "would write a revocation of %s to %s".formatted(name, file));
+        }
+        int code =
+                AtomicPrivateFileWriter.create(
+                        file,
+                        content -> {
+                            content.write(LocalRevokeCommand.content(revocation));
+                            return ExitCode.DONE.code();
+                        });
+        CommandResultPrinter.print(
+                out,
+                "prepared a revocation of %s in %s; the node is not revoked yet"
+                        .formatted(name, file),
+                "keep the file private, because root on any node can use it to revoke " + name,
+                "to use it, run on another node: selvedge revoke --from " + file);
+        return code;
+    }
+
+    /** Returns the revocation of a key, or null if the key has no grant. */
+    private static @Nullable SignedRecord sign(
+            NodeEnrollment enrollment, List<SignedRecord> records, String name, RecordPublicKey key)
+            throws IOException {
+        for (var record : records) {
+            var grant = grantIn(record);
+            if (grant != null && grant.name().equals(name) && grant.recordKey().equals(key)) {
+                return ProvisionalRevocation.sign(
+                        enrollment.authority().signer(), record.header().subject(), grant);
+            }
+        }
+        return null;
     }
 
     /**
@@ -116,19 +202,11 @@ final class RevokeCommand implements Callable<Integer> {
             String name,
             RecordPublicKey key) {
         try {
-            for (var record : records) {
-                var grant = grantIn(record);
-                if (grant != null && grant.name().equals(name) && grant.recordKey().equals(key)) {
-                    var revocation =
-                            ProvisionalRevocation.sign(
-                                    enrollment.authority().signer(),
-                                    record.header().subject(),
-                                    grant);
-                    var _ =
-                            NodeSocketClient.line(
-                                    node.settings().socket(),
-                                    RevocationReceiver.request(revocation));
-                }
+            var revocation = sign(enrollment, records, name, key);
+            if (revocation != null) {
+                var _ =
+                        NodeSocketClient.line(
+                                node.settings().socket(), RevocationReceiver.request(revocation));
             }
         } catch (IOException | CommandException failed) {
             spec.commandLine()

@@ -132,6 +132,14 @@ class InviteCommandTest {
         assertThat(JsonSchemas.violations("get.schema.json", nodes)).isEmpty();
         assertThat(nodes).contains("\"recordKey\" : \"" + key);
 
+        var prepare = "revoke edge1 --prepare %1$s/edge1.revocation --config %1$s/node.conf";
+        assertThat(run(ExitCode.DONE, prepare)).contains("is not revoked yet");
+        assertThat(run(ExitCode.USAGE, prepare)).contains("already exists");
+        assertThat(
+                        run(
+                                ExitCode.DONE,
+                                "revoke --dry-run --from %1$s/edge1.revocation --config %1$s/node.conf"))
+                .contains("would permanently revoke key %s of edge1".formatted(key));
         assertThat(run(ExitCode.USAGE, "revoke " + key + " --config %s/node.conf"))
                 .contains("without a terminal; add --yes to permanently revoke the keys of edge1");
         assertThat(run(ExitCode.DONE, "revoke --yes " + key + " --config %s/node.conf"))
@@ -141,6 +149,7 @@ class InviteCommandTest {
                 .containsPattern("edge1 +revoked");
         assertThat(run(ExitCode.DONE, "revoke edge1 -y --config %s/node.conf"))
                 .contains("edge1 has no valid keys to revoke");
+        assertThat(run(ExitCode.NOT_FOUND, prepare)).contains("edge1 has no valid keys");
     }
 
     @Test

@@ -62,6 +62,23 @@ class KubernetesCommandRouterTest {
     }
 
     @Test
+    void downloadsAndUploadsAPreparedRevocation() throws IOException {
+        var file = directory.resolve("edge1.revocation");
+        program("selvedge", "for last; do :; done; echo signed >$last");
+        assertThat(run("revoke edge1 --prepare " + file).code())
+                .as("without a confirmation")
+                .isZero();
+        assertThat(file).hasContent("signed");
+
+        program("selvedge", "echo $@; cat $4");
+        assertThat(run("revoke --from " + file).err()).contains("add --yes");
+        assertThat(run("revoke --yes --from " + file).out())
+                .isEqualTo("revoke --yes --from edge1.revocation\nsigned\n");
+        assertFails("revoke --yes", 2, "specify either NODE|KEY");
+        assertFails("revoke edge1 --yes --from " + file, 2, "specify either NODE|KEY");
+    }
+
+    @Test
     void forwardsToTheAuthorityOrTheSelectedNode() {
         assertThat(run("-n selvedge why-not a b").out()).isEqualTo("pod-cloud1: why-not a b\n");
         assertThat(run("get svc -n selvedge").out()).contains("get svc --namespace=selvedge");

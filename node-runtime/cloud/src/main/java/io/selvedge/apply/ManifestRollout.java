@@ -210,6 +210,9 @@ public final class ManifestRollout {
 
     /** Returns the reason why a node is not ready, or null if it is up to date and healthy. */
     private static @Nullable String pendingReason(NodeCheckResult node) {
+        if (node.isIdleSpare()) {
+            return null;
+        }
         if (!node.current()) {
             return node.responded() ? "not applied yet" : node.queryFailure();
         }

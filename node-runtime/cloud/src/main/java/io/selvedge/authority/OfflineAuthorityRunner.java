@@ -21,6 +21,7 @@ import io.selvedge.intent.manifest.LastGoodObjectsFile;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.Problem;
@@ -146,18 +147,19 @@ public final class OfflineAuthorityRunner {
     /**
      * Selects the records that a node needs for its first start: the trust bundle, the fabric
      * settings, its own grant, the grants of connectors and cloud nodes, and the records with which
-     * it enforces network policies before it has reached another node.
+     * it enforces network policies before it has reached another node. A spare also gets the
+     * records with which it connects to its neighbors.
      */
     public static List<SignedRecord> recordsFor(String node, Collection<SignedRecord> published) {
         var connectors = new TreeSet<Subject>();
         for (var settings : SignedRecordFilters.payloads(published, FabricSettings.class)) {
             connectors.addAll(settings.connectors().keySet());
         }
-        var records =
-                new ArrayList<>(
-                        published.stream()
-                                .filter(record -> isNeededBy(record, node, connectors))
-                                .toList());
+        // These come first, because a node ignores some of them once it has stored its own grant.
+        var records = new ArrayList<>(neighborRecords(node, published));
+        published.stream()
+                .filter(record -> isNeededBy(record, node, connectors))
+                .forEach(records::add);
         var ownScopes =
                 SignedRecordFilters.decoded(records).stream()
                         .filter(record ->
@@ -175,6 +177,38 @@ public final class OfflineAuthorityRunner {
                 .filter(record -> fit || record.slot().type().equals(RecordType.POLICY_INDEX))
                 .forEach(records::add);
         return List.copyOf(records);
+    }
+
+    private static List<SignedRecord> neighborRecords(
+            String node, Collection<SignedRecord> published) {
+        var spares =
+                SignedRecordFilters.payloads(published, NodeGrant.class).stream()
+                        .filter(grant -> grant.name().equals(node) && grant.isSpare())
+                        .toList();
+        return SignedRecordFilters.newest(
+                published.stream()
+                        .filter(record ->
+                                spares.stream().anyMatch(spare -> isNeededBySpare(record, spare)))
+                        .toList());
+    }
+
+    /**
+     * Selects the spare's Communities, the grants of their members at its site, and all
+     * revocations.
+     */
+    private static boolean isNeededBySpare(SignedRecord record, NodeGrant spare) {
+        if (record.scope() instanceof Scope.OfCommunity(var name)) {
+            return spare.communities().contains(name);
+        }
+        return switch (record.decode().map(DecodedRecord::payload).orElse(null)) {
+            case Revocation _ -> record.scope() instanceof Scope.Fabric;
+            case NodeGrant grant ->
+                    grant.isEdge()
+                            && !grant.name().equals(spare.name())
+                            && grant.site().equals(spare.site())
+                            && grant.mayReach(spare);
+            case null, default -> false;
+        };
     }
 
     private static boolean isPolicyRecordFor(SignedRecord record, List<Scope> ownScopes) {

@@ -81,6 +81,8 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
                             directories.intent(),
                             host);
             authority.runInBackground(
+                    "revocations", new RevocationAdoptionLoop(enrollment, host.view()));
+            authority.runInBackground(
                     "token-join",
                     new TokenJoinServer(tokens, enrollment, node, host, authority::intent));
             var revoker = new OfflineEdgeRevoker(enrollment, host.problems(), System::nanoTime);

@@ -10,19 +10,24 @@ import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload;
+import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.Scope;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.record.SignedRecordFilters;
+import io.selvedge.replication.trust.View;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -45,8 +50,8 @@ import org.jspecify.annotations.Nullable;
 public record NodeEnrollment(
         AuthorityDirectory authority, Path manifests, GrantAwaiter grantIssuer) {
     /**
-     * The time for which {@link #revoke} waits for the journal, although the revocation is already
-     * in effect.
+     * The time for which {@link #revoke} waits for the journal. The revocation is already in
+     * effect.
      */
     private static final Duration JOURNAL_WAIT = Duration.ofSeconds(5);
 
@@ -187,7 +192,7 @@ public record NodeEnrollment(
         var issued =
                 grantIssuer.await(
                         authority.with(manifests),
-                        records -> grants(records).keySet().containsAll(registered.keySet()));
+                        records -> isComplete(registered.keySet(), records));
         var published = new ArrayList<>(issued.records());
         if (published.stream().noneMatch(record -> payload(record) instanceof TrustBundle)) {
             published.add(authority.trust());
@@ -205,6 +210,29 @@ public record NodeEnrollment(
         }
         grants.sort(Comparator.comparing(NodeGrant::name));
         return new EnrollmentResult(grants, published, issued.problems());
+    }
+
+    /** Returns whether each key has a grant, and each spare is listed by all its Communities. */
+    private static boolean isComplete(Set<RecordPublicKey> keys, List<SignedRecord> published) {
+        var missing = new HashSet<>(keys);
+        var grants =
+                published.stream()
+                        .filter(record -> record.slot().type().equals(RecordType.NODE_GRANT))
+                        .toList();
+        for (var record : SignedRecordFilters.decoded(grants)) {
+            if (record.payload() instanceof NodeGrant grant
+                    && missing.contains(grant.recordKey())
+                    && (!grant.isSpare()
+                            || SignedRecordFilters.payloads(published, Community.class).stream()
+                                    .filter(each ->
+                                            each.members().contains(record.header().subject()))
+                                    .map(Community::name)
+                                    .toList()
+                                    .containsAll(grant.communities()))) {
+                missing.remove(grant.recordKey());
+            }
+        }
+        return missing.isEmpty();
     }
 
     /**
@@ -225,18 +253,12 @@ public record NodeEnrollment(
      */
     public @Nullable RecordPublicKey revoke(String node, Consumer<RecordPublicKey> onRegistered)
             throws IOException {
-        var registrations = new RegistrationStore(authority.registrations());
-
         NodeKeys keys;
         try (var _ = authority.lock()) {
-            TokenReusePolicy.DENY_ALL.write(authority, node);
-            authority.invitations().delete(node);
-            var revoked = registrations.of(node).withKeysRevoked();
-            keys = revoked.keys();
-            if (keys == null) {
-                return null;
-            }
-            registrations.put(node, revoked);
+            keys = revokeRegistration(node);
+        }
+        if (keys == null) {
+            return null;
         }
         var key = keys.recordKey();
         onRegistered.accept(key);
@@ -250,6 +272,45 @@ public record NodeEnrollment(
             clearKeys(node, key);
         }
         return key;
+    }
+
+    /**
+     * Revokes the registrations of the keys that a {@link ProvisionalRevocation} has revoked, so
+     * that the authority journals the revocations. A node that has joined with other keys is not
+     * affected.
+     *
+     * @return the names of the nodes that were still registered
+     */
+    public List<String> adoptRevocations(View view) throws IOException {
+        var registrations = new RegistrationStore(authority.registrations());
+        var adopted = new ArrayList<String>();
+        for (var record : view.stored(new Scope.Fabric())) {
+            if (ProvisionalRevocation.matches(record.header())
+                    && view.isAuthority(record.header().writer())
+                    && record.payload() instanceof Revocation(var key, _, var owner)
+                    && owner != null) {
+                try (var _ = authority.lock()) {
+                    var keys = registrations.of(owner.name()).validKeys();
+                    if (keys != null && keys.recordKey().equals(key)) {
+                        revokeRegistration(owner.name());
+                        adopted.add(owner.name());
+                    }
+                }
+            }
+        }
+        return adopted;
+    }
+
+    /** Denies the node's tokens, and returns its revoked keys. The caller must have the lock. */
+    private @Nullable NodeKeys revokeRegistration(String node) throws IOException {
+        TokenReusePolicy.DENY_ALL.write(authority, node);
+        authority.invitations().delete(node);
+        var registrations = new RegistrationStore(authority.registrations());
+        var revoked = registrations.of(node).withKeysRevoked();
+        if (revoked.keys() != null) {
+            registrations.put(node, revoked);
+        }
+        return revoked.keys();
     }
 
     /**
@@ -292,7 +353,8 @@ public record NodeEnrollment(
             RecordPublicKey key, List<SignedRecord> published, boolean provisional) {
         return !grants(published).containsKey(key)
                 || published.stream()
-                        .filter(record -> provisional || !ProvisionalRevocation.matches(record))
+                        .filter(record ->
+                                provisional || !ProvisionalRevocation.matches(record.header()))
                         .anyMatch(record ->
                                 payload(record) instanceof Revocation(var revoked, _, _)
                                         && revoked.equals(key));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.actors.publication.ProvisionalRevocation;
 import io.selvedge.authority.DirectoryCopier;
 import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.join.EnrollmentDirectoryBuilder;
@@ -112,6 +113,63 @@ class InvitationJoinTest {
     @AfterEach
     void stopListener() throws IOException {
         listener.close();
+    }
+
+    @Test
+    void givesOnlyASpareTheRecordsOfItsNeighbors() throws IOException {
+        var nodes = temp.resolve("intent/nodes.yaml");
+        Files.writeString(
+                nodes,
+                Files.readString(nodes)
+                        .replace(
+                                "name: edge2\n  labels:",
+                                "name: edge2\n  labels:\n    selvedge.io/spare: 'true'"));
+        var stolen = join(invite("edge3"), "edge3").recordKey();
+        enrollment.revoke("edge3");
+        join(invite("edge1"), "edge1");
+
+        assertThat(join(invite("edge2"), "edge2").isSpare()).isTrue();
+
+        var spare = NodeIdentity.load(temp.resolve("edge2"));
+        var view = view(spare.records());
+        assertThat(view.grants().values())
+                .as("edge4 shares the Community, but not the site")
+                .map(grant -> grant.payload().name())
+                .containsExactlyInAnyOrder("cloud1", "edge1", "edge2");
+        assertThat(view.communities()).containsOnlyKeys("line-1");
+        var neighbor = NodeIdentity.load(temp.resolve("edge1"));
+        assertThat(view.members("line-1"))
+                .containsExactlyInAnyOrder(spare.subject(), neighbor.subject());
+        assertThat(view.isRevoked(stolen)).isTrue();
+        assertThat(view(neighbor.records()).communities()).isEmpty();
+    }
+
+    @Test
+    void adoptsPreparedRevocationButNotForTheKeysOfAReplacement() throws IOException {
+        var authority = enrollment.authority();
+        var stolen = NodeIdentity.load(temp.resolve("edge4"));
+        var prepared =
+                ProvisionalRevocation.sign(authority.signer(), stolen.subject(), stolen.grant());
+        var forged = ProvisionalRevocation.sign(stolen.signer(), stolen.subject(), stolen.grant());
+        var before = view(published());
+        assertThat(enrollment.adoptRevocations(before.with(forged))).isEmpty();
+
+        assertThat(enrollment.adoptRevocations(before.with(prepared))).containsExactly("edge4");
+
+        assertThat(authority.deniedNodes())
+                .as("the nodes whose tokens are rejected")
+                .containsExactly("edge4");
+        assertThat(published())
+                .as("the journaled revocation replaces the prepared one")
+                .anyMatch(record ->
+                        record.slot().equals(prepared.slot())
+                                && record.version().compareTo(prepared.version()) > 0);
+        assertThat(stage("edge4", published())).isEqualTo(NodeInventoryEntry.Stage.REVOKED);
+
+        var replacement = join(invite("edge4"), "replacement");
+
+        assertThat(enrollment.adoptRevocations(before.with(prepared))).isEmpty();
+        assertThat(view(published()).with(prepared).writerOf(replacement.recordKey())).isNotNull();
     }
 
     @Test

@@ -270,6 +270,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
         }
         var revocations =
                 new RevocationReceiver(
+                        settings.name(),
                         () -> {
                             var state = statusRegistry.viewAndPlan();
                             return state == null ? null : state.view();

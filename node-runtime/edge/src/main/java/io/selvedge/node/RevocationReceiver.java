@@ -4,9 +4,10 @@ package io.selvedge.node;
 
 import io.selvedge.json.Json;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.RecordType;
+import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Scope;
 import io.selvedge.node.diagnostics.ApiResponse;
+import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
@@ -20,10 +21,12 @@ import org.jspecify.annotations.Nullable;
  * Accepts a signed revocation on the node's socket, so that it takes effect without a running
  * authority. Thread-safe.
  *
+ * @param self the name of this node
  * @param view supplies the node's view, or null while it has none
  * @param publish stores a record and passes it to gossip; must not block
  */
-public record RevocationReceiver(Supplier<@Nullable View> view, Consumer<SignedRecord> publish) {
+public record RevocationReceiver(
+        String self, Supplier<@Nullable View> view, Consumer<SignedRecord> publish) {
     static final String PREFIX = "revoke ";
 
     /** Returns the request line that delivers a revocation. */
@@ -31,30 +34,48 @@ public record RevocationReceiver(Supplier<@Nullable View> view, Consumer<SignedR
         return PREFIX + revocation.bytes().hex();
     }
 
-    String answer(String line) {
+    /** Handles a request line, and replies whether the revocation is already in effect. */
+    public String answer(String line) {
         SignedRecord record;
         try {
             record = SignedRecord.parse(Bytes.ofHex(line.substring(PREFIX.length()).strip()));
         } catch (MalformedRecordException | IllegalArgumentException malformed) {
-            return Json.write(
-                    ApiResponse.problem(
-                            400, "the revocation is malformed: " + malformed.getMessage()));
+            return problem(400, "the revocation is malformed: " + malformed.getMessage());
         }
         var current = view.get();
         if (current == null) {
-            return Json.write(
-                    ApiResponse.problem(503, "the node is still starting: try again shortly"));
+            return problem(503, "the node is still starting: try again shortly");
         }
-        if (!record.header().type().equals(RecordType.REVOCATION)
+        if (!(record.decode().map(DecodedRecord::payload).orElse(null)
+                        instanceof Revocation(var key, _, var owner))
+                || owner == null
                 || !record.scope().equals(new Scope.Fabric())
                 || !current.trust().isActiveAuthority(record.header().writer())
                 || !new RecordVerifier().test(record)) {
-            return Json.write(
-                    ApiResponse.problem(
-                            403,
-                            "the record is not a revocation that this fabric's authority has signed"));
+            return problem(
+                    403,
+                    "the record is not a revocation that this fabric's current authority has signed: prepare it again");
+        }
+        boolean applied = current.isRevoked(key);
+        if (applied
+                && current.grants().values().stream()
+                        .anyMatch(grant -> grant.payload().name().equals(owner.name()))) {
+            return problem(
+                    409,
+                    "the revocation is for an earlier key of %s, which has joined again: prepare a new one"
+                            .formatted(owner.name()));
+        }
+        if (!applied && owner.name().equals(self)) {
+            return problem(
+                    409,
+                    "%s is this node, which could not pass on its own revocation: run the command on another node"
+                            .formatted(self));
         }
         publish.accept(record);
-        return Json.write(ApiResponse.ok(Map.of()));
+        return Json.write(ApiResponse.ok(Map.of("applied", applied)));
+    }
+
+    private static String problem(int status, String message) {
+        return Json.write(ApiResponse.problem(status, message));
     }
 }

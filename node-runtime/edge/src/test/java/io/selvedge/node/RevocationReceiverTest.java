@@ -4,6 +4,8 @@ package io.selvedge.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.IkeKey;
+import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
@@ -20,10 +22,10 @@ import org.junit.jupiter.api.Test;
 
 class RevocationReceiverTest {
     private final RecordSigner root = TestKeys.signer(1);
-    private final RecordSigner outsider = TestKeys.signer(2);
+    private final RecordSigner unknown = TestKeys.signer(2);
     private final List<SignedRecord> published = new ArrayList<>();
     private final RevocationReceiver receiver =
-            new RevocationReceiver(() -> View.of(List.of(), root.key()), published::add);
+            new RevocationReceiver("edge1", () -> View.of(List.of(), root.key()), published::add);
 
     @Test
     void publishesARevocationFromATrustedKey() {
@@ -35,7 +37,7 @@ class RevocationReceiverTest {
 
     @Test
     void rejectsUntrustedKeysWrongSignaturesAndMalformedLines() {
-        var untrusted = revocationBy(outsider);
+        var untrusted = revocationBy(unknown);
         var trusted = revocationBy(root);
         var forged = new SignedRecord(trusted.header(), trusted.body(), untrusted.signature());
         assertThat(receiver.answer(RevocationReceiver.request(untrusted)))
@@ -46,7 +48,7 @@ class RevocationReceiverTest {
     }
 
     private SignedRecord revocationBy(RecordSigner signer) {
-        var subject = new Subject("shops", "key:" + outsider.key().hex());
+        var subject = new Subject("shops", "key:" + unknown.key().hex());
         return signer.sign(
                 new RecordHeader(
                         RecordType.REVOCATION,
@@ -55,6 +57,12 @@ class RevocationReceiverTest {
                         new Scope.Fabric(),
                         new RecordVersion(0, 0),
                         0),
-                new Revocation(outsider.key(), "stolen"));
+                Revocation.ofNode(
+                        unknown.key(),
+                        new Revocation.RevokedKeyOwner(
+                                new Subject("shops", "uid-2"),
+                                "edge2",
+                                IpAddress.parse("100.71.0.2"),
+                                IkeKey.ofHex("22".repeat(91)))));
     }
 }

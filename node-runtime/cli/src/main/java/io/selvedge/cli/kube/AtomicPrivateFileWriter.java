@@ -22,7 +22,7 @@ public final class AtomicPrivateFileWriter {
     private AtomicPrivateFileWriter() {}
 
     /** Creates a file that must not exist yet, and returns the exit code of the source. */
-    static int create(Path file, ContentWriter source) throws IOException {
+    public static int create(Path file, ContentWriter source) throws IOException {
         if (Files.exists(file)) {
             throw new CommandException(
                     ExitCode.USAGE,

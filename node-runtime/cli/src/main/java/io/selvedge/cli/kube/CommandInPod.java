@@ -78,16 +78,22 @@ public final class CommandInPod {
     public static CommandInPod of(ParseResult call, InputStream stdin) throws IOException {
         var command = new CommandInPod(call.expandedArgs());
         var line = call.asCommandLineList().getLast();
-        boolean writes = line.getCommandSpec().qualifiedName().equals("selvedge authority export");
+        var name = line.getCommandSpec().qualifiedName();
+        boolean revokes = name.equals("selvedge revoke");
         for (var argument : new LinkedHashSet<>(line.getParseResult().matchedArgs())) {
+            var option = argument instanceof OptionSpec spec ? spec.longestName() : "";
             boolean isLocalPath =
                     argument.auxiliaryTypes()[0] == Path.class
-                            && !(argument instanceof OptionSpec option
-                                    && POD_PATHS.contains(option.longestName()));
+                            && (!POD_PATHS.contains(option)
+                                    || (revokes && option.equals("--from")));
+            boolean isOutput =
+                    revokes
+                            ? option.equals("--prepare")
+                            : name.equals("selvedge authority export") && argument.isPositional();
             for (var value : argument.originalStringValues()) {
                 if (value.equals("-")) {
                     command.input = read(stdin, "the standard input");
-                } else if (isLocalPath && writes && argument.isPositional()) {
+                } else if (isLocalPath && isOutput) {
                     if (!DryRunOption.isSetIn(line.getCommandSpec())) {
                         command.output = Path.of(value);
                     }

@@ -9,6 +9,7 @@ import io.fabric8.kubernetes.api.model.ExecConfig;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.OAuthTokenProvider;
 import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.ConfirmationPrompt;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.kube.client.KubeApiClient;
 import java.io.IOException;

@@ -10,6 +10,7 @@ import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudToEdgeAccess;
 import io.selvedge.model.DidYouMean;
+import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Role;
@@ -210,6 +211,10 @@ public final class NodeManifestParser {
         roles.add(edge ? Role.EDGE : agent ? Role.AGENT : Role.CLOUD);
         if (edge && labels.find(IntentAssembler.RELAY_LABEL) != null) {
             roles.add(Role.RELAY);
+        }
+        var spare = labels.find(Intent.SPARE_LABEL);
+        if (edge && spare != null && spare.value().equals("true")) {
+            roles.add(Role.SPARE);
         }
         if (connector != null) {
             if (edge) {

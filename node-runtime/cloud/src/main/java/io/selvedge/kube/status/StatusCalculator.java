@@ -162,9 +162,7 @@ record StatusCalculator(
                 .forEach((name, node) -> {
                     var report = reports.get(name);
                     boolean isEdge = node.roles().contains(Role.EDGE);
-                    if (isEdge
-                            && unreachableKubelets.contains(name)
-                            && (report == null || !report.responded())) {
+                    if (isEdge && isSwitchedOff(name) && (report == null || !report.responded())) {
                         offline.add(name);
                     } else if (report == null
                             && (isEdge || node.roles().contains(Role.CONNECTOR))
@@ -424,7 +422,7 @@ record StatusCalculator(
                 && inconclusive.stream()
                         .map(reports::get)
                         .allMatch(report -> report != null && report.isOffline())) {
-            boolean confirmed = unreachableKubelets.containsAll(inconclusive);
+            boolean confirmed = inconclusive.stream().allMatch(this::isSwitchedOff);
             return new StatusCondition(
                     confirmed ? Status.TRUE : Status.FALSE,
                     confirmed ? "NodesOffline" : DISCONNECTED,
@@ -432,6 +430,12 @@ record StatusCalculator(
                     tunnels);
         }
         return inconclusive.isEmpty() ? allHealthy(tunnels) : inconclusive(inconclusive, tunnels);
+    }
+
+    /** Returns whether more than the lost tunnels indicates that an edge is offline. */
+    private boolean isSwitchedOff(String edge) {
+        var report = reports.get(edge);
+        return unreachableKubelets.contains(edge) || (report != null && report.isIdleSpare());
     }
 
     private static int pairs(int endpoints) {

@@ -94,6 +94,10 @@ final class FakeReportingFabric {
         nodes.put(node, NodeCheckResult.withoutResponse(node, "is off"));
     }
 
+    void switchOffSpare(String node) {
+        nodes.put(node, NodeCheckResult.idleSpare(node));
+    }
+
     /** Marks an edge's Node as Kubernetes does when the kubelet stops reporting. */
     void loseKubelet(int edge) {
         var all = SampleManifests.fabricOf(edge);

@@ -24,6 +24,19 @@ class StatusCalculatorTest {
     private final FakeReportingFabric fabric = new FakeReportingFabric();
 
     @Test
+    void spareThatIsSwitchedOffIsNoFault() {
+        fabric.declareMembers("beijing.node1", "beijing.node2", "beijing.node3");
+        fabric.setPropagatedMembers("node1", "node2", "node3");
+        List.of("node0", "node1", "node2").forEach(node -> fabric.report(node, 2));
+        fabric.switchOffSpare("node3");
+
+        for (var object : List.of(FABRIC, LINE)) {
+            assertThat(fabric.healthCondition(object).reason()).isEqualTo("NodesOffline");
+            assertThat(fabric.healthCondition(object).status()).isEqualTo(Status.TRUE);
+        }
+    }
+
+    @Test
     void isHealthyWhenAllNodesReportHealthyTunnels() {
         assertThat(fabric.healthCondition(LINE).status()).isEqualTo(Status.TRUE);
         assertThat(fabric.healthCondition(LINE).tunnels()).isEqualTo(new TunnelCount(6, 6));

@@ -27,6 +27,7 @@ public final class NodeMain extends CommandGroup {
                     "node",
                     "join",
                     "cert",
+                    "revoke",
                     "swanctl",
                     "support-bundle",
                     "status",
@@ -106,6 +107,7 @@ public final class NodeMain extends CommandGroup {
             case "node" -> new RunNodeCommand();
             case "join" -> new JoinCommand();
             case "cert" -> new CertCommand();
+            case "revoke" -> new LocalRevokeCommand();
             case "swanctl" -> new SwanctlCommand();
             case "support-bundle" -> new SupportBundleCommand();
             case "status" -> new LocalStatusCommand();

@@ -69,6 +69,7 @@ public record NodeCheckResult(
     private static final int MAX_NAME_CHARS = 20_000;
 
     private static final int MAX_CAUSE_LENGTH = 240;
+    private static final String IDLE_SPARE = "is a spare, and is offline";
 
     public NodeCheckResult {
         cause = TextTruncator.toLine(cause, MAX_CAUSE_LENGTH);
@@ -105,6 +106,10 @@ public record NodeCheckResult(
     static NodeCheckResult offline(String node) {
         return withoutResponse(node, "")
                 .withHealth(PathHealth.UNKNOWN, Reason.OFFLINE, "is offline");
+    }
+
+    public static NodeCheckResult idleSpare(String node) {
+        return offline(node).withHealth(PathHealth.UNKNOWN, Reason.OFFLINE, IDLE_SPARE);
     }
 
     /** Returns the result for a node that was not queried, from its health in the audit log. */
@@ -154,6 +159,7 @@ public record NodeCheckResult(
                         Stream.ofNullable(paths.get(peer))
                                 .noneMatch(path -> path.state() == PeerPath.State.UP));
         health.values().stream()
+                .filter(known -> !known.isIdleSpare())
                 .filter(known -> known.fault() != null || !isHealthy(known))
                 .sorted(Comparator.comparing(PeerHealth::peer, connectedFirst))
                 .forEach(known -> {
@@ -180,10 +186,15 @@ public record NodeCheckResult(
                 });
         problems.addAll(RemoteClusterReport.warnings(statusRegistry, state));
         // This includes peers that have not been probed yet.
-        var peers = state.plan().peers().values();
+        var peers =
+                state.plan().peers().values().stream()
+                        .map(PeerPlan::name)
+                        .filter(peer ->
+                                Stream.ofNullable(health.get(peer))
+                                        .noneMatch(PeerHealth::isIdleSpare))
+                        .toList();
         var unresponsive =
                 peers.stream()
-                        .map(PeerPlan::name)
                         .filter(peer -> !isHealthy(health.get(peer)))
                         .sorted(connectedFirst)
                         .toList();
@@ -312,6 +323,11 @@ public record NodeCheckResult(
 
     public boolean isOffline() {
         return reason == Reason.OFFLINE;
+    }
+
+    /** Returns whether the node is a spare that is offline, for which nothing waits. */
+    public boolean isIdleSpare() {
+        return isOffline() && cause.equals(IDLE_SPARE);
     }
 
     /** Returns the health as tables show it. */

@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -22,22 +23,24 @@ final class OfflineSites {
 
     private final OfflineEdges recorded;
     private final Set<String> offline = new HashSet<>();
+    private final Set<String> idleSpares = new HashSet<>();
     private final SortedMap<String, List<String>> edgesBySite = new TreeMap<>();
     private boolean anyEdgeResponds;
 
     OfflineSites(View view, OfflineEdges recorded, List<NodeCheckResult> results) {
         this.recorded = recorded;
         var unreachable = FabricHealth.unreachable(results);
-        var responding = new HashSet<String>();
-        results.stream()
-                .filter(NodeCheckResult::responded)
-                .forEach(each -> responding.add(each.node()));
+        var responded = new HashMap<String, Boolean>();
+        results.forEach(each -> responded.merge(each.node(), each.responded(), Boolean::logicalOr));
         for (var signed : view.grants().values()) {
             var grant = signed.payload();
-            if (grant.isEdge()) {
-                var name = grant.name();
+            var name = grant.name();
+            if (grant.isSpare() && !responded.getOrDefault(name, true)) {
+                idleSpares.add(name);
+                offline.add(name);
+            } else if (grant.isEdge()) {
                 edgesBySite.computeIfAbsent(grant.site(), _ -> new ArrayList<>()).add(name);
-                if (responding.contains(name)) {
+                if (responded.getOrDefault(name, false)) {
                     anyEdgeResponds = true;
                 } else if (unreachable.contains(name) || recorded.since().containsKey(name)) {
                     offline.add(name);
@@ -47,6 +50,9 @@ final class OfflineSites {
     }
 
     NodeCheckResult apply(NodeCheckResult result) {
+        if (idleSpares.contains(result.node())) {
+            return NodeCheckResult.idleSpare(result.node());
+        }
         return offline.contains(result.node())
                 ? NodeCheckResult.offline(result.node())
                 : result.withoutPeers(offline);

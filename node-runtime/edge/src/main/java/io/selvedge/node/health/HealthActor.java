@@ -474,13 +474,23 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         ticker.endTick(
                 own.health() == PathHealth.HEALTHY
                         && healths.values().stream()
-                                .allMatch(each -> each.health() == PathHealth.HEALTHY)
+                                .allMatch(each ->
+                                        each.health() == PathHealth.HEALTHY || each.isIdleSpare())
                         && changes.isSettled()
                         && canChecksWait());
         return this;
     }
 
     private PeerHealth evaluate(Plan current, PeerPlan peer, @Nullable PeerPath path) {
+        var state = deps.statusRegistry().viewAndPlan();
+        var grant = state == null ? null : state.view().grant(peer.peer());
+        var idle =
+                grant != null && grant.payload().isSpare()
+                        ? evaluator.ofIdleSpare(current, peer, path)
+                        : null;
+        if (idle != null) {
+            return idle;
+        }
         if (!current.peers().containsKey(peer.peer())) {
             return HealthEvaluator.ofInactivePeer(peer, path, healths.get(peer.name()));
         }

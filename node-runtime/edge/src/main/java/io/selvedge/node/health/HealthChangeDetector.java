@@ -43,9 +43,13 @@ final class HealthChangeDetector {
         var changes = new ArrayList<NodeInput.HealthChanged>();
         round.removed().forEach(peer -> tunnels.remove(peer.peer()));
         for (var peer : round.examined().values()) {
+            var health = healths.get(peer.name());
+            if (health != null && health.isIdleSpare()) {
+                tunnels.remove(peer.peer());
+                continue;
+            }
             var debouncer =
                     tunnels.computeIfAbsent(peer.peer(), _ -> new HealthDebouncer(firstRound));
-            var health = healths.get(peer.name());
             // A tunnel that has not been probed yet is unknown and has no fault.
             if (health != null
                     && probed.contains(peer.peer())

@@ -91,6 +91,22 @@ record HealthEvaluator(
                 : health(peer, PathHealth.DEGRADED, summary, fault);
     }
 
+    /** Returns the health of a spare that does not respond, without a diagnosis, or else null. */
+    @Nullable PeerHealth ofIdleSpare(Plan current, PeerPlan peer, @Nullable PeerPath path) {
+        var summary =
+                history.of(probeTargets.of(current, peer).getFirst().target(), millis.getAsLong());
+        boolean down = path == null || path.state() != PeerPath.State.UP || summary.outage();
+        return down
+                        || summary.lastReplyAt() == ProbeSummary.NEVER
+                        || summary.health() == PathHealth.UNKNOWN
+                ? health(
+                        peer,
+                        down ? PathHealth.DOWN : PathHealth.UNKNOWN,
+                        summary,
+                        Fault.IDLE_SPARE)
+                : null;
+    }
+
     /** Returns the reason why only some traffic passes although probes are answered, or null. */
     private @Nullable Fault partialFault(
             PeerPlan peer, @Nullable PeerPath path, ProbeTarget target, PathQuality quality) {

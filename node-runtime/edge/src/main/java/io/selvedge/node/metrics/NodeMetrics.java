@@ -105,11 +105,12 @@ public record NodeMetrics(
         text.family(Metric.TUNNELS_BY_PATH);
         addAll(text, PeerPath.PathType.values(), count(paths, PeerPath::type));
         var tunnels = statusRegistry.tunnels();
+        var expected =
+                tunnels.health().values().stream().filter(each -> !each.isIdleSpare()).toList();
         text.family(Metric.TUNNELS_BY_HEALTH);
-        addAll(text, PathHealth.values(), count(tunnels.health().values(), PeerHealth::health));
+        addAll(text, PathHealth.values(), count(expected, PeerHealth::health));
         text.family(Metric.TUNNEL_UP);
-        tunnels.health()
-                .forEach((peer, known) -> text.add(known.health() == PathHealth.HEALTHY, peer));
+        expected.forEach(known -> text.add(known.health() == PathHealth.HEALTHY, known.peer()));
         text.family(Metric.TUNNEL_POST_QUANTUM);
         paths.stream()
                 .filter(path -> !path.ikeIds().isEmpty())

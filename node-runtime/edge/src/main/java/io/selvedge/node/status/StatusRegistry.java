@@ -554,10 +554,15 @@ public final class StatusRegistry {
      * {@link LocalNodeHealth} excludes the problems that peers cause.
      */
     public PathHealth health() {
-        var peerHealth = tunnels.health().values().stream().map(PeerHealth::health).toList();
+        var peerHealth =
+                tunnels.health().values().stream()
+                        .filter(each -> !each.isIdleSpare())
+                        .map(PeerHealth::health)
+                        .toList();
         var plan = host.plan();
         if (plan == null
-                || (peerHealth.isEmpty() && !(paths.peers().isEmpty() && plan.peers().isEmpty()))) {
+                || (tunnels.health().isEmpty()
+                        && !(paths.peers().isEmpty() && plan.peers().isEmpty()))) {
             return PathHealth.UNKNOWN;
         }
         if (!peerHealth.isEmpty() && peerHealth.stream().allMatch(PathHealth.DOWN::equals)) {

@@ -4,15 +4,21 @@ package io.selvedge.node.diagnostics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.explain.NodeConfigDigest;
+import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.OfflineEdges;
 import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
+import io.selvedge.paths.PathHealth;
+import io.selvedge.paths.PathQuality;
+import io.selvedge.paths.PeerHealth;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** Tests the health of a fabric with the connector node0, and the edges node1 and node2. */
@@ -30,6 +36,71 @@ class OfflineSitesTest {
         }
         return FabricHealth.of(
                 status, new SmallFabric("127.87.0.0/16", 2).view(), results, List.of());
+    }
+
+    @Test
+    void acceptsSpareThatHasNeverConnected() {
+        var fabric = new SmallFabric("127.87.0.0/16", 2);
+        fabric.makeSpare(2);
+        var results =
+                List.of(
+                        NodeCheckResult.reported("node0", "healthy", null),
+                        NodeCheckResult.reported("node1", "healthy", null),
+                        NodeCheckResult.withoutResponse("node2", "did not respond"));
+
+        var health = FabricHealth.of(new StatusRegistry(), fabric.view(), results, List.of());
+
+        assertThat(health.allProblems()).isEmpty();
+        assertThat(health.firstError()).isEmpty();
+        assertThat(health.nodes())
+                .filteredOn(NodeCheckResult::isIdleSpare)
+                .map(NodeCheckResult::node)
+                .containsExactly("node2");
+    }
+
+    @Test
+    void passesOnTheNeighborOfASpareThatIsSwitchedOff() {
+        var fabric = new SmallFabric("127.87.0.0/16", 2);
+        fabric.makeSpare(2);
+        var state = new StatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(1));
+        var tunnels = new TreeMap<String, PeerHealth>();
+        tunnels.put(
+                "node0", new PeerHealth("node0", PathHealth.HEALTHY, 0, null, PathQuality.UNKNOWN));
+        tunnels.put(
+                "node2",
+                new PeerHealth(
+                        "node2",
+                        PathHealth.DOWN,
+                        0,
+                        PeerHealth.Fault.IDLE_SPARE,
+                        PathQuality.UNKNOWN));
+        var status = new StatusRegistry();
+        status.publish(state);
+        status.publish(new StatusRegistry.LastReconcileResult(state.plan(), true));
+        status.publish(new StatusRegistry.TunnelHealthByPeer(PersistentSortedMap.copyOf(tunnels)));
+
+        var result =
+                NodeCheckResult.local(
+                        "node1",
+                        status,
+                        state,
+                        NodeConfigDigest.of(state.view(), SmallFabric.subject(1)));
+        var health = FabricHealth.of(status, state.view(), List.of(result), List.of());
+
+        assertThat(health.allProblems()).isEmpty();
+        assertThat(health.firstError()).isEmpty();
+    }
+
+    @Test
+    void reportsFaultOfRunningSpare() {
+        var fabric = new SmallFabric("127.87.0.0/16", 2);
+        fabric.makeSpare(2);
+        var results = List.of(NodeCheckResult.reported("node2", "degraded", "the disk is full"));
+
+        assertThat(
+                        FabricHealth.of(new StatusRegistry(), fabric.view(), results, List.of())
+                                .firstError())
+                .contains("node2");
     }
 
     @Test

@@ -87,6 +87,15 @@ class LocalNodeHealthTest {
         assertThat(own.summary()).endsWith("pods cannot reach edges");
     }
 
+    @Test
+    void ignoresOnlyTheTunnelToASpareThatIsSwitchedOff() {
+        evaluate(1, PeerHealth.Fault.IDLE_SPARE, "node2");
+        assertThat(status.health()).isEqualTo(PathHealth.HEALTHY);
+
+        evaluate(1, NO_REPLY, "node2");
+        assertThat(status.health()).isEqualTo(PathHealth.DEGRADED);
+    }
+
     private LocalNodeHealth evaluate(int node, PeerHealth.Fault fault, String... failedPeers) {
         var plan = fabric.plan(node);
         var tunnels = new TreeMap<String, PeerHealth>();

@@ -62,6 +62,7 @@ public final class SmallFabric {
 
     private final Cidr prefix;
     private final int connector;
+    private final Set<Integer> spares = new TreeSet<>();
     private final RecordSigner authority = signer(RecordKeyPair.generate(RANDOM));
     private final List<RecordKeyPair> keys = new ArrayList<>();
     private final List<IkeKeys> ikeKeys = new ArrayList<>();
@@ -193,11 +194,23 @@ public final class SmallFabric {
                         false));
     }
 
+    public RecordSigner authority() {
+        return authority;
+    }
+
+    /** Makes an edge a spare. */
+    public void makeSpare(int node) {
+        spares.add(node);
+        publish(subject(node), new Scope.OfNode(subject(node)), grant(node));
+    }
+
     private NodeGrant grant(int node) {
         var roles =
                 node == 0 || node == connector
                         ? List.of(Role.CLOUD, Role.CONNECTOR)
-                        : List.of(Role.EDGE);
+                        : spares.contains(node)
+                                ? List.of(Role.EDGE, Role.SPARE)
+                                : List.of(Role.EDGE);
         var communities = node == 0 ? List.<String>of() : List.of("line");
         return new NodeGrant(
                 "node" + node,

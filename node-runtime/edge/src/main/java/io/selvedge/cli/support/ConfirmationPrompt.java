@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.cli.kube;
+package io.selvedge.cli.support;
 
-import io.selvedge.cli.support.CommandException;
-import io.selvedge.cli.support.ExitCode;
 import picocli.CommandLine.Option;
 
 /** A picocli mixin with {@code --yes}, which asks the user before a step that cannot be undone. */
