@@ -25,7 +25,7 @@ pause() { sleep 1; [ $((SECONDS - ${since:=$SECONDS})) -lt 90 ] || { lab status;
 status_matches() { echo status | socat -t20 - "UNIX-CONNECT:/run/selvedge-lab/lab/nodes/$1/data/node.sock" 2>/dev/null | grep -qE "$2"; }
 await_path() { # PATTERN: waits until both edges report this path and their pods reach each other
   until status_matches edge1 "\"peer\":\"edge2\",\"state\":\"up\",$1" && status_matches edge2 "\"peer\":\"edge1\",\"state\":\"up\",$1" &&
-    on edge1-a fping -q -M -b1372 10.244.2.2; do pause; done
+    on edge1-a fping -q -M -b1310 10.244.2.2; do pause; done
   echo "$SECONDS s: pods are connected, $1"; since=$SECONDS
 }
 lab up -f /opt/lab --timeout 5m

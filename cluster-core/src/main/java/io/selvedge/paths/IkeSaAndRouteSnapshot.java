@@ -13,6 +13,7 @@ import io.selvedge.plan.RemoteClusterPathPlan;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -22,32 +23,39 @@ import java.util.stream.Stream;
 
 /** An immutable snapshot of a node's IKE SAs and installed path routes. */
 public final class IkeSaAndRouteSnapshot {
-    private final List<IkeSa> relay;
-    private final List<IkeSa> direct;
+    private final Map<IkeDaemon, List<IkeSa>> sas = new EnumMap<>(IkeDaemon.class);
+    private final Map<IkeDaemon, Map<String, List<IkeSa>>> byPeer = new EnumMap<>(IkeDaemon.class);
     private final List<HostResource> routes;
     private final Set<Route> withoutMtu = new HashSet<>();
-    private final Map<String, List<IkeSa>> relayByPeer;
-    private final Map<String, List<IkeSa>> directByPeer;
 
     /**
      * Creates a snapshot from state that was read at one point in time.
      *
-     * @param relay the IKE SAs with connectors
-     * @param direct the IKE SAs with Community members and backbone peers
+     * @param sas the IKE SAs of the daemons that the node has
      * @param routes the installed path routes
      */
     public IkeSaAndRouteSnapshot(
-            List<IkeSa> relay, List<IkeSa> direct, Collection<? extends HostResource> routes) {
-        this.relay = List.copyOf(relay);
-        this.direct = List.copyOf(direct);
+            Map<IkeDaemon, List<IkeSa>> sas, Collection<? extends HostResource> routes) {
+        sas.forEach((daemon, all) -> {
+            this.sas.put(daemon, List.copyOf(all));
+            byPeer.put(daemon, byPeer(all));
+        });
         this.routes = List.copyOf(routes);
         for (var each : routes) {
             if (each instanceof Route route) {
                 withoutMtu.add(route.withMtu(0));
             }
         }
-        this.relayByPeer = byPeer(relay);
-        this.directByPeer = byPeer(direct);
+    }
+
+    /** Creates a snapshot without end-to-end tunnels. */
+    public IkeSaAndRouteSnapshot(
+            List<IkeSa> relay, List<IkeSa> direct, Collection<? extends HostResource> routes) {
+        this(Map.of(IkeDaemon.RELAY, relay, IkeDaemon.DIRECT, direct), routes);
+    }
+
+    private Map<String, List<IkeSa>> byPeerOf(IkeDaemon daemon) {
+        return byPeer.getOrDefault(daemon, Map.of());
     }
 
     private static Map<String, List<IkeSa>> byPeer(List<IkeSa> sas) {
@@ -76,15 +84,14 @@ public final class IkeSaAndRouteSnapshot {
      * to an earlier plan. The copy also has transit CHILD_SAs separated from the others.
      */
     public IkeSaAndRouteSnapshot matchedTo(Plan plan) {
-        return new IkeSaAndRouteSnapshot(
-                matchNames(IkeDaemon.RELAY, relay, plan),
-                matchNames(IkeDaemon.DIRECT, direct, plan),
-                routes);
+        var matched = new EnumMap<>(sas);
+        matched.replaceAll((daemon, all) -> all.isEmpty() ? all : matchNames(daemon, all, plan));
+        return new IkeSaAndRouteSnapshot(matched, routes);
     }
 
     private static List<IkeSa> matchNames(IkeDaemon daemon, List<IkeSa> sas, Plan plan) {
         var planned = new HashMap<String, Connection>();
-        for (var peer : plan.peers().values()) {
+        for (var peer : plan.tunnels().toList()) {
             if (peer.daemon() == daemon && peer.connection() != null) {
                 planned.put(peer.name(), peer.connection());
             }
@@ -104,33 +111,31 @@ public final class IkeSaAndRouteSnapshot {
 
     /** Returns the names of the peers that have an IKE SA in the relay daemon. */
     public Stream<String> relayPeers() {
-        return relayByPeer.keySet().stream();
+        return byPeerOf(IkeDaemon.RELAY).keySet().stream();
     }
 
     /** Returns the IKE SAs of one daemon. */
     public List<IkeSa> of(IkeDaemon daemon) {
-        return switch (daemon) {
-            case RELAY -> relay;
-            case DIRECT -> direct;
-        };
+        return sas.getOrDefault(daemon, List.of());
     }
 
     /** Returns the IKE SAs with one peer, from the current plan or an earlier plan. */
     public List<IkeSa> with(PeerPlan peer) {
-        var byPeer = peer.daemon() == IkeDaemon.RELAY ? relayByPeer : directByPeer;
-        return Collections.unmodifiableList(byPeer.getOrDefault(peer.name(), List.of()));
+        return Collections.unmodifiableList(
+                byPeerOf(peer.daemon()).getOrDefault(peer.name(), List.of()));
     }
 
     /** Returns the IKE SAs with a connector of a remote cluster. */
     public List<IkeSa> withRemoteConnector(RemoteClusterPathPlan.Tunnel tunnel) {
-        return Collections.unmodifiableList(relayByPeer.getOrDefault(tunnel.id(), List.of()));
+        return Collections.unmodifiableList(
+                byPeerOf(IkeDaemon.RELAY).getOrDefault(tunnel.id(), List.of()));
     }
 
     /** Returns the CHILD_SAs of the relay daemon, grouped by the peer's fabric address. */
     public Map<IpAddress, List<IkeSa.ChildSa>> relayChildren(Plan plan) {
         var children = new HashMap<IpAddress, List<IkeSa.ChildSa>>();
         for (var peer : plan.peers().values()) {
-            for (var sa : relayByPeer.getOrDefault(peer.name(), List.of())) {
+            for (var sa : byPeerOf(IkeDaemon.RELAY).getOrDefault(peer.name(), List.of())) {
                 var all = children.computeIfAbsent(peer.address(), _ -> new ArrayList<>());
                 all.addAll(sa.children());
                 all.addAll(sa.transit());

@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * pair: every node may exchange traffic with the nodes in the cloud, and the members of a Community
  * may exchange traffic with each other. If both rules apply, the first is recorded as the reason.
  *
- * <p>Every node allows the pairs that include itself. A connector also relays the traffic of all
- * nodes, and a relay edge the traffic within its Communities. Relayed traffic between two edges
- * needs no pair, because the edges are listed in their Communities.
+ * <p>Every node allows the pairs that include itself, and a connector also those of the cloud rule.
+ * Between edges, a relay forwards only end-to-end tunnels, for which it lists the fabric addresses
+ * in each Community.
  */
 final class AllowRulePlanner {
     private final Subject self;
@@ -33,7 +33,6 @@ final class AllowRulePlanner {
     private final LocalNodeProperties mode;
     private final Map<Subject, @Nullable NodeWithCommunities> parties = new HashMap<>();
     private final Map<String, List<NodeWithCommunities>> members = new HashMap<>();
-    private final Map<String, List<NodeWithCommunities>> pairedMembers = new HashMap<>();
 
     /**
      * The properties of the local node that determine which pairs it needs.
@@ -63,11 +62,6 @@ final class AllowRulePlanner {
         boolean isCloud() {
             return !grant.payload().isEdge();
         }
-
-        /** Returns whether the node has a pair with each of its partners. */
-        boolean needsPairs() {
-            return isSelf || isCloud();
-        }
     }
 
     /** A CIDR with its text form, cached because many filter keys contain it. */
@@ -81,6 +75,7 @@ final class AllowRulePlanner {
             return old == null && now == null;
         }
         return old.payload().podCidrs().equals(now.payload().podCidrs())
+                && old.payload().fabricAddress().equals(now.payload().fabricAddress())
                 && old.payload().isEdge() == now.payload().isEdge()
                 && old.payload().access().denied() == now.payload().access().denied()
                 && communities(node, old, before).equals(communities(node, now, after));
@@ -120,15 +115,7 @@ final class AllowRulePlanner {
         if (!isRelevant(community)) {
             return List.of();
         }
-        if (!mode.relays() && !party.isSelf()) {
-            return parties(List.of(self));
-        }
-        var all = relevantMembers(community);
-        return party.needsPairs()
-                ? all
-                : pairedMembers.computeIfAbsent(
-                        community,
-                        _ -> all.stream().filter(NodeWithCommunities::needsPairs).toList());
+        return party.isSelf() ? relevantMembers(community) : parties(List.of(self));
     }
 
     /** Returns the members of a Community, or none if its traffic does not pass this node. */
@@ -144,10 +131,12 @@ final class AllowRulePlanner {
         if (mode.relays() && !party.isCloud()) {
             for (var name : party.communities()) {
                 if (isRelevant(name)) {
-                    for (var cidr : Cidr.widest(party.grant().payload().podCidrs())) {
-                        var member = CommunityCidr.of(name, CommunityCidr.Side.EDGES, cidr);
-                        entries.put(member.key(), new PlannedResource<>(member, reason(name)));
-                    }
+                    var member =
+                            CommunityCidr.of(
+                                    name,
+                                    CommunityCidr.Side.EDGES,
+                                    party.grant().payload().fabricAddress().asCidr());
+                    entries.put(member.key(), new PlannedResource<>(member, reason(name)));
                 }
             }
         }
@@ -190,7 +179,7 @@ final class AllowRulePlanner {
                             (inOrder ? b : a).grant().record()));
         }
         for (var name : a.communities()) {
-            if (b.communities().contains(name) && (own || (mode.relays() && isRelevant(name)))) {
+            if (own && b.communities().contains(name)) {
                 return reason(name);
             }
         }

@@ -203,7 +203,7 @@ public sealed interface FilterResource extends HostResource {
 
         /** The part of a Community to which a prefix belongs. */
         public enum Side {
-            /** The edges of a Community within this cluster. */
+            /** The fabric addresses of the edges of a Community within this cluster. */
             EDGES,
             /** This cluster's part of a shared Community. */
             LOCAL,
@@ -245,6 +245,17 @@ public sealed interface FilterResource extends HostResource {
         @Override
         public String key() {
             return "member " + community + " " + side.name().toLowerCase(Locale.ROOT) + " " + cidr;
+        }
+    }
+
+    /**
+     * A pod CIDR of another edge. Its packets never pass a tunnel to a connector, which could read
+     * or forge them.
+     */
+    record EndToEndCidr(Cidr cidr) implements FilterResource {
+        @Override
+        public String key() {
+            return "end-to-end " + cidr;
         }
     }
 

@@ -52,6 +52,12 @@ public record HostNetworkSettings(
 
     public static final String DIRECT_DEVICE = "ipsec1";
 
+    /** The device for the end-to-end tunnels, which protect pod traffic from relays. */
+    public static final String END_TO_END_DEVICE = "ipsec2";
+
+    /** The UDP port of end-to-end tunnels, at the fabric addresses of both edges. */
+    public static final int END_TO_END_PORT = 4520;
+
     /**
      * The device through which connectors forward packets to each other. Its name matches firewall
      * rules for {@code ipsec+}.
@@ -62,8 +68,8 @@ public record HostNetworkSettings(
     public static final int FORWARDING_PORT = 7951;
 
     /**
-     * The names of all devices that can lead into tunnels. On a connector, the second device
-     * belongs to an IKE worker.
+     * The names of all devices that can lead into tunnels. On a connector, the numbered devices
+     * after the first belong to IKE workers.
      */
     public static final List<String> TUNNEL_DEVICES =
             Stream.of(List.of(RELAY_DEVICE), IkeWorkerDaemon.DEVICES, List.of(FORWARDING_DEVICE))
@@ -127,6 +133,9 @@ public record HostNetworkSettings(
 
     /** The routing table for relayed packets to the addresses of other connectors. */
     public static final int CONNECTOR_TABLE = 227;
+
+    /** Like {@link #DIRECT_TABLE}, for the IKE daemon of the end-to-end tunnels. */
+    public static final int END_TO_END_TABLE = 228;
 
     /**
      * The name of the device that encapsulates pod traffic between clusters. Calico's detection of
@@ -228,7 +237,7 @@ public record HostNetworkSettings(
     }
 
     SortedSet<String> tunnelDevices() {
-        return new TreeSet<>(List.of(relayDevice, directDevice));
+        return new TreeSet<>(List.of(relayDevice, directDevice, END_TO_END_DEVICE));
     }
 
     /**
@@ -236,7 +245,7 @@ public record HostNetworkSettings(
      * bridge.
      */
     public SortedSet<String> forwardingDevices() {
-        return new TreeSet<>(List.of(relayDevice, directDevice, bridge));
+        return new TreeSet<>(List.of(relayDevice, directDevice, END_TO_END_DEVICE, bridge));
     }
 
     SortedSet<String> localDevices() {

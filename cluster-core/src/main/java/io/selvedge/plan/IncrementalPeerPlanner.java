@@ -35,6 +35,8 @@ final class IncrementalPeerPlanner {
     private PersistentSortedMap<Subject, PeerPlan> unassigned = PersistentSortedMap.empty();
     private PerNodeEntryUnion<String, PlannedResource<IpResource>> forwarding =
             new PerNodeEntryUnion<>();
+    private PerNodeEntryUnion<String, PlannedResource<FilterResource>> endToEnd =
+            new PerNodeEntryUnion<>();
     private final Map<IkeDaemon, PersistentSortedMap<String, PlannedResource<IpsecResource>>>
             resources = new EnumMap<>(IkeDaemon.class);
     private @Nullable TrustedPayload<NodeGrant> own;
@@ -92,6 +94,23 @@ final class IncrementalPeerPlanner {
         return forwarding.union();
     }
 
+    /** Returns the {@link FilterResource.EndToEndCidr}s of all peers. */
+    PersistentSortedMap<String, PlannedResource<FilterResource>> endToEndCidrs() {
+        return endToEnd.union();
+    }
+
+    private static Map<String, PlannedResource<FilterResource>> cidrsOf(@Nullable PeerPlan tunnel) {
+        return tunnel == null
+                ? Map.of()
+                : Plan.byKey(
+                        tunnel.routes().stream()
+                                .map(route ->
+                                        new PlannedResource<FilterResource>(
+                                                new FilterResource.EndToEndCidr(route.to()),
+                                                tunnel.reason()))
+                                .toList());
+    }
+
     PersistentSortedMap<String, PlannedResource<IpsecResource>> resources(IkeDaemon daemon) {
         return resources.getOrDefault(daemon, PersistentSortedMap.empty());
     }
@@ -101,6 +120,7 @@ final class IncrementalPeerPlanner {
         plans = PersistentSortedMap.empty();
         unassigned = PersistentSortedMap.empty();
         forwarding = new PerNodeEntryUnion<>();
+        endToEnd = new PerNodeEntryUnion<>();
         resources.clear();
         own = null;
         settings = null;
@@ -139,6 +159,7 @@ final class IncrementalPeerPlanner {
             unassigned = unassigned.with(node, unused ? plan : null);
             forwarding.put(
                     node, plan == null ? Map.of() : planner.forwardingRoutes(here, node, view));
+            endToEnd.put(node, cidrsOf(plan == null ? null : plan.alternates().endToEnd()));
         }
         this.own = own;
         this.settings = settings;
@@ -182,7 +203,7 @@ final class IncrementalPeerPlanner {
     private void apply(
             SortedMap<Subject, @Nullable CachedPeer> updates, TrustedPayload<NodeGrant> own) {
         if (!own.equals(this.own)) {
-            for (var daemon : IkeDaemon.values()) {
+            for (var daemon : List.of(IkeDaemon.RELAY, IkeDaemon.DIRECT)) {
                 resources.put(daemon, withKey(daemon, own));
             }
         }
@@ -192,7 +213,7 @@ final class IncrementalPeerPlanner {
         var before = new ArrayList<@Nullable CachedPeer>();
         updates.forEach(
                 (node, now) -> before.add(now == null ? cache.remove(node) : cache.put(node, now)));
-        for (var daemon : IkeDaemon.values()) {
+        for (var daemon : List.of(IkeDaemon.RELAY, IkeDaemon.DIRECT)) {
             resources.put(daemon, replaceConnections(daemon, before, updates.values()));
         }
     }

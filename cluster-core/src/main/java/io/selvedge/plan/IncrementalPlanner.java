@@ -30,6 +30,8 @@ public final class IncrementalPlanner {
     private final ClusterSetPlanner clusterSet;
     private final RemoteEdgePlanner remoteEdges;
     private final IncrementalResourceUnion<IpResource> ip = new IncrementalResourceUnion<>();
+    private final IncrementalResourceUnion<FilterResource> filter =
+            new IncrementalResourceUnion<>();
     private SortedSet<IpAddress> rateLimitExempt = new TreeSet<>();
     private @Nullable TrustedPayload<FabricSettings> settings;
     private @Nullable TrustedPayload<NodeGrant> own;
@@ -99,7 +101,7 @@ public final class IncrementalPlanner {
                         self,
                         grant.fabricAddress(),
                         ip.of(baseline.ip(), peers.forwardingRoutes()),
-                        pairs.filter(),
+                        filter.of(pairs.filter(), peers.endToEndCidrs()),
                         baseline.cni(),
                         peers.resources(IkeDaemon.RELAY),
                         peers.resources(IkeDaemon.DIRECT),

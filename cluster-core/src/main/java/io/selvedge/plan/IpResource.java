@@ -335,6 +335,19 @@ public sealed interface IpResource extends HostResource {
                     outer);
         }
 
+        /**
+         * Returns this route into an end-to-end tunnel with the largest MTU at which the tunnel's
+         * packets need no fragments, but at least the minimum of IPv6.
+         *
+         * @param outerMtu the MTU of the relayed path in bytes
+         */
+        public Route withRoomForEsp(int outerMtu, IpAddress fabricAddress) {
+            // The IP, UDP and ESP headers, the IV and the ICV enclose a padded payload with a
+            // trailer of 2 bytes.
+            int inner = (outerMtu - (fabricAddress.isV6() ? 40 : 20) - 8 - 8 - 8 - 16) / 4 * 4 - 2;
+            return withMtu(Math.max(mtu == 0 ? inner : Math.min(mtu, inner), to.isV6() ? 1280 : 0));
+        }
+
         public Route withMtu(int newMtu) {
             return new Route(to, table, metric, tos, device, via, source, newMtu, encapsulation);
         }

@@ -40,7 +40,7 @@ public sealed interface IpsecResource extends HostResource {
      * @param localAddress the local address to initiate from or listen on; null to follow the
      *     host's routes
      * @param initiator whether this end initiates the tunnel and re-establishes it when it goes
-     *     down
+     *     down; both ends of an end-to-end tunnel do so, and this one resolves conflicts
      * @param localSelectors the local traffic selectors; userspace ESP requires each to contain an
      *     address of this node
      * @param transit the selectors of a second CHILD_SA for relayed traffic; null if the first

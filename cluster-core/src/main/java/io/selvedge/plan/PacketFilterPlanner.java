@@ -133,7 +133,7 @@ final class PacketFilterPlanner {
         for (var name : changes.communities()) {
             for (var member : rules.relevantMembers(name)) {
                 filter = filter.withAll(rules.memberships(member));
-                if (member.needsPairs()) {
+                if (member.isSelf()) {
                     allow(rules, member, rules.communityPartners(member, name), Set.of());
                 }
             }

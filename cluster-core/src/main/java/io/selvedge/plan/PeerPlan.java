@@ -62,6 +62,21 @@ public record PeerPlan(
                 peer, name, kind, address, pods, via, newConnection, routes, reason, newAlternates);
     }
 
+    /** Returns a copy without the direct tunnel. */
+    PeerPlan onlyRelayed() {
+        return new PeerPlan(
+                peer,
+                name,
+                kind,
+                address,
+                pods,
+                PathType.RELAY,
+                null,
+                List.of(),
+                reason,
+                TunnelFallbackOptions.relayed(alternates.edgeRelayRoutes(), alternates.endToEnd()));
+    }
+
     PeerPlan withConnection(
             Connection newConnection, String why, TunnelFallbackOptions newAlternates) {
         return new PeerPlan(
@@ -110,15 +125,22 @@ public record PeerPlan(
          * The peer is an edge of another cluster in the same shared Community. The tunnel
          * transports only pod traffic. Such peers are in {@link RemoteClusterPathPlan#edges}.
          */
-        REMOTE_EDGE;
+        REMOTE_EDGE,
+
+        /**
+         * The tunnel between two edges through a relay; see {@link TunnelFallbackOptions#endToEnd}.
+         */
+        END_TO_END;
 
         /** Returns the IKE daemon that manages tunnels of this kind. */
         public IkeDaemon daemon() {
-            return this == CONNECTOR ? IkeDaemon.RELAY : IkeDaemon.DIRECT;
+            return this == CONNECTOR
+                    ? IkeDaemon.RELAY
+                    : this == END_TO_END ? IkeDaemon.END_TO_END : IkeDaemon.DIRECT;
         }
     }
 
-    /** The two IKE daemons of a node. */
+    /** The IKE daemons of a node. */
     public enum IkeDaemon {
         /** Manages the tunnels between nodes and connectors. */
         RELAY,
@@ -126,7 +148,9 @@ public record PeerPlan(
          * Manages the direct tunnels that bypass the relay. Traffic uses such a tunnel only after
          * it has answered probes.
          */
-        DIRECT
+        DIRECT,
+        /** Manages the tunnels between edges that pass through a relay. */
+        END_TO_END
     }
 
     public boolean isRemoteEdge() {

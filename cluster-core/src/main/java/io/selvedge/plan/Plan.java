@@ -13,6 +13,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -102,6 +103,34 @@ public record Plan(
         return withPeers(peers.withAll(clusterPaths.edges()));
     }
 
+    /**
+     * Returns the plans of the peers, each followed by that of its end-to-end tunnel if it has one.
+     */
+    public Stream<PeerPlan> tunnels() {
+        return peers.values().stream()
+                .flatMap(peer -> Stream.of(peer, peer.alternates().endToEnd()))
+                .filter(Objects::nonNull);
+    }
+
+    /** Returns the resources of the IKE daemon for end-to-end tunnels. */
+    public SortedMap<String, PlannedResource<IpsecResource>> endToEnd() {
+        var resources =
+                new TreeMap<String, PlannedResource<IpsecResource>>(
+                        PersistentSortedMap.withPrefix(direct, "key "));
+        // This spares a connector from visiting all its peers.
+        if (!ofType(filter, FilterResource.EndToEndCidr.class).isEmpty()) {
+            tunnels()
+                    .filter(tunnel -> tunnel.daemon() == PeerPlan.IkeDaemon.END_TO_END)
+                    .forEach(tunnel -> {
+                        var connection = Objects.requireNonNull(tunnel.connection());
+                        resources.put(
+                                connection.key(),
+                                new PlannedResource<>(connection, tunnel.reason()));
+                    });
+        }
+        return resources;
+    }
+
     /** Returns a copy with the same resources and other peers. */
     public Plan withPeers(PersistentSortedMap<Subject, PeerPlan> others) {
         return withTunnels(ip, relay, direct, others, clusterPaths);
@@ -145,6 +174,7 @@ public record Plan(
                 && cni.hasSameKeys(other.cni)
                 && relay.hasSameKeys(other.relay)
                 && direct.hasSameKeys(other.direct)
+                && endToEnd().keySet().equals(other.endToEnd().keySet())
                 && cloud.equals(other.cloud);
     }
 

@@ -281,7 +281,8 @@ final class RemoteEdgePlanner {
                             connection == null ? List.of() : routes(edge, selectors),
                             reason,
                             new TunnelFallbackOptions(
-                                    false, punch, 0, null, null, false, List.of(), List.of())));
+                                    false, punch, 0, null, null, false, List.of(), null,
+                                    List.of())));
         }
 
         /**

@@ -20,7 +20,10 @@ import org.jspecify.annotations.Nullable;
  * @param overUdp the regular UDP connection while the tunnel uses TCP fallback; otherwise null
  * @param assigned the connector's IKE worker for this tunnel; null if there is none
  * @param relays whether the peer is an edge that relays traffic for this node
- * @param edgeRelayRoutes the routes that send traffic for the peer through a relay edge
+ * @param edgeRelayRoutes the routes that send packets for the peer's fabric address through a relay
+ *     edge
+ * @param endToEnd the tunnel between the fabric addresses of two edges, which transports their pod
+ *     traffic while it is relayed; null for other peers
  * @param barred local addresses that tunnels to the peer must not use, because their uplinks have
  *     exhausted their data budgets
  */
@@ -32,18 +35,23 @@ public record TunnelFallbackOptions(
         @Nullable IkeWorkerAssignment assigned,
         boolean relays,
         List<Route> edgeRelayRoutes,
+        @Nullable PeerPlan endToEnd,
         List<IpAddress> barred) {
-    public static final TunnelFallbackOptions NONE =
-            new TunnelFallbackOptions(false, null, 0, null, null, false, List.of(), List.of());
+    public static final TunnelFallbackOptions NONE = relayed(List.of(), null);
 
     public TunnelFallbackOptions {
         edgeRelayRoutes = List.copyOf(edgeRelayRoutes);
         barred = List.copyOf(barred);
     }
 
+    static TunnelFallbackOptions relayed(List<Route> edgeRelayRoutes, @Nullable PeerPlan endToEnd) {
+        return new TunnelFallbackOptions(
+                false, null, 0, null, null, false, edgeRelayRoutes, endToEnd, List.of());
+    }
+
     TunnelFallbackOptions withUdpConnection(Connection udp) {
         return new TunnelFallbackOptions(
-                false, punch, tcpPort, udp, assigned, relays, edgeRelayRoutes, barred);
+                false, punch, tcpPort, udp, assigned, relays, edgeRelayRoutes, endToEnd, barred);
     }
 
     TunnelFallbackOptions withBarred(List<IpAddress> own) {
@@ -55,6 +63,7 @@ public record TunnelFallbackOptions(
                 assigned,
                 relays,
                 edgeRelayRoutes,
+                endToEnd,
                 own);
     }
 

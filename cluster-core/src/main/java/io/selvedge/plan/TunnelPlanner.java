@@ -33,7 +33,8 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
             case CONNECTOR -> viaConnector(peering, here, there);
             case COMMUNITY -> direct(peering, here, here.prefixes(), there, there.prefixes());
             case BACKBONE -> direct(peering, here, here.address(), there, there.address());
-            case REMOTE_EDGE -> throw new IllegalArgumentException("a remote edge has no grant");
+            case REMOTE_EDGE, END_TO_END ->
+                    throw new IllegalArgumentException("not a peering of two grants");
         };
     }
 
@@ -112,6 +113,7 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
                         assigned,
                         false,
                         List.of(),
+                        null,
                         List.of()));
     }
 
@@ -194,7 +196,9 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
             records.addAll(List.of(here.grant().record(), there.grant().record()));
         }
         var routes = routes(here, remote, config.directDevice());
-        var edgeRelayRoutes = community ? routes : List.<Route>of();
+        var endToEnd = community ? endToEnd(peering, here, there) : null;
+        var edgeRelayRoutes =
+                community ? routes(here, there.address(), config.directDevice()) : List.<Route>of();
         var plain = DirectPath.between(here, there);
         var path = plain == null && community ? DirectPath.withHolePunching(here, there) : plain;
         if (path == null) {
@@ -210,8 +214,7 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
                     null,
                     List.of(),
                     reason,
-                    new TunnelFallbackOptions(
-                            false, null, 0, null, null, false, edgeRelayRoutes, List.of()));
+                    TunnelFallbackOptions.relayed(edgeRelayRoutes, endToEnd));
         }
         boolean initiator = path.initiator().equals(here.node());
         var target =
@@ -242,32 +245,57 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
                         null,
                         transit != null && there.payload().isRelay(),
                         edgeRelayRoutes,
+                        endToEnd,
                         List.of()));
     }
 
     /**
-     * Returns the traffic selectors with which a relay edge forwards traffic for the other edge.
-     * Returns null unless exactly one of the two edges is a relay.
+     * Returns the traffic selectors with which a relay edge forwards packets between fabric
+     * addresses. Returns null unless exactly one of the two edges is a relay.
      */
     private @Nullable TrafficSelectors transitSelectors(TunnelEnd here, TunnelEnd there) {
         if (here.payload().isRelay() == there.payload().isRelay()) {
             return null;
         }
+        var fabric = new TreeSet<>(List.of(settings.payload().fabricCidr()));
         return here.payload().isRelay()
-                ? TrafficSelectors.ofCommonFamilies(relayablePrefixes(here), there.prefixes())
-                : TrafficSelectors.ofCommonFamilies(here.prefixes(), relayablePrefixes(there));
+                ? new TrafficSelectors(fabric, there.address())
+                : new TrafficSelectors(here.address(), fabric);
     }
 
     /**
-     * Returns the fabric prefixes in which a relay edge has an address. The edge cannot install a
-     * CHILD_SA for any other prefix.
+     * Plans the tunnel that hides the pod traffic of two edges from relays, or returns null if they
+     * can have none.
      */
-    private SortedSet<Cidr> relayablePrefixes(TunnelEnd relay) {
-        var relayablePrefixes = new TreeSet<>(settings.payload().clusterCidrs());
-        relayablePrefixes.removeIf(
-                cluster -> relay.payload().podCidrs().stream().noneMatch(cluster::contains));
-        relayablePrefixes.add(settings.payload().fabricCidr());
-        return relayablePrefixes;
+    private @Nullable PeerPlan endToEnd(Peering peering, TunnelEnd here, TunnelEnd there) {
+        var pods =
+                TrafficSelectors.ofCommonFamilies(
+                        here.payload().podCidrs(), there.payload().podCidrs());
+        if (!here.payload().isEdge() || !there.payload().isEdge() || pods.local().isEmpty()) {
+            return null;
+        }
+        var address = there.payload().fabricAddress();
+        var target =
+                new RemoteTunnelEndpoint(
+                        List.of(address),
+                        HostNetworkSettings.END_TO_END_PORT,
+                        here.node().compareTo(there.node()) < 0);
+        int outerMtu =
+                settings.payload().hasStandby() && address.isV6()
+                        ? HostNetworkSettings.OVERLAY_MTU
+                        : HostNetworkSettings.TUNNEL_MTU;
+        return peer(
+                PeeringReason.END_TO_END,
+                here,
+                there,
+                PathType.RELAY,
+                connection(here, there, target, pods)
+                        .withAddresses(here.payload().fabricAddress(), target.addresses()),
+                routes(here, pods.remote(), HostNetworkSettings.END_TO_END_DEVICE).stream()
+                        .map(route -> route.withRoomForEsp(outerMtu, address))
+                        .toList(),
+                new PlanReason(peering.rule(), peering.records()),
+                TunnelFallbackOptions.NONE);
     }
 
     /** The remote addresses and port of a tunnel. The address list is empty on the responder. */

@@ -107,13 +107,17 @@ public record UplinkChoice(
                 daemon.put(key, null);
             }
             var connection = connectionOnUplink(peer);
-            // Drop the peer if no selected uplink reaches it. Its tunnel would otherwise follow the
+            // Drop the tunnel if no selected uplink reaches the peer. It would otherwise follow the
             // host's routes, possibly through an uplink whose data budget is exhausted.
             if (exhausted
                     || (!barred.isEmpty()
                             && connection != null
                             && connection.localAddress() == null)) {
-                planned.put(peer.peer(), null);
+                planned.put(
+                        peer.peer(),
+                        exhausted || peer.alternates().endToEnd() == null
+                                ? null
+                                : peer.onlyRelayed());
                 if (peer.isRemoteEdge()) {
                     relayedEdges.put(
                             peer.peer(), "no uplink with a remaining data budget reaches it");

@@ -81,7 +81,7 @@ public final class SaReconciler {
     private long driftSuspectedAt = Long.MIN_VALUE / 2;
 
     /** The start of the grace period and the inbound activity of one connection's duplicate SAs. */
-    private record DuplicateSaState(long since, InboundActivityTracker activity) {}
+    private record DuplicateSaState(long since, InboundActivityTracker activity, boolean rekeyed) {}
 
     public SaReconciler(StaleSaDetector staleSas) {
         this.staleSas = staleSas;
@@ -102,7 +102,7 @@ public final class SaReconciler {
         driftSuspected = false;
         var actions = new ArrayList<PathAction>();
         var planned = new HashMap<String, PeerPlan>();
-        for (var peer : plan.peers().values()) {
+        for (var peer : plan.tunnels().toList()) {
             var connection = peer.connection();
             if (connection != null) {
                 planned.put(connection.name(), peer);
@@ -121,7 +121,9 @@ public final class SaReconciler {
             if (connection.initiator() && !backingOff.test(peer)) {
                 deleteShadowed(peer, observed, actions);
                 renewIncomplete(peer.daemon(), connection, sas, now, actions);
-                initiateWhenMissing(peer.daemon(), connection, sas, now, actions);
+                if (peer.daemon() != IkeDaemon.END_TO_END) {
+                    initiateWhenMissing(peer.daemon(), connection, sas, now, actions);
+                }
             }
         }
         attempts.keySet().retainAll(planned.keySet());
@@ -226,7 +228,7 @@ public final class SaReconciler {
         var state =
                 duplicates.computeIfAbsent(
                         connection.name(),
-                        _ -> new DuplicateSaState(now, new InboundActivityTracker()));
+                        _ -> new DuplicateSaState(now, new InboundActivityTracker(), false));
         var activity = state.activity();
         activity.observe(usable, now);
         long graceMillis = connection.initiator() ? DUPLICATE_MILLIS : 2 * DUPLICATE_MILLIS;
@@ -239,14 +241,17 @@ public final class SaReconciler {
                 sa ->
                         !activity.isIdle(sa, now)
                                 || activity.lastPacketAt(sa) > activity.lastPacketAt(active);
-        if (others.stream().noneMatch(usedByPeer)) {
-            if (IkeSaQueries.packetsIn(active) > 0) {
+        // No packets show the peer's choice in an unused end-to-end tunnel, so a rekey must settle
+        // it.
+        boolean unused = daemon == IkeDaemon.END_TO_END && IkeSaQueries.packetsIn(active) == 0;
+        if (others.stream().noneMatch(usedByPeer) && (!unused || state.rekeyed())) {
+            if (unused || IkeSaQueries.packetsIn(active) > 0) {
                 others.forEach(
                         sa -> actions.add(terminate(daemon, sa, "duplicate of the IKE SA in use")));
                 duplicates.remove(connection.name());
             }
         } else if (connection.initiator()) {
-            duplicates.put(connection.name(), new DuplicateSaState(now, activity));
+            duplicates.put(connection.name(), new DuplicateSaState(now, activity, true));
             actions.add(
                     new PathAction.Rekey(
                             daemon,

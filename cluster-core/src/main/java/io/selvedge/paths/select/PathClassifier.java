@@ -34,6 +34,11 @@ final class PathClassifier {
                 connection != null
                         && !IkeSaQueries.of(connection.name(), observed.with(peer)).isEmpty();
         var state = type != PathType.NONE ? State.UP : initiated ? State.CONNECTING : State.DOWN;
+        var endToEnd = peer.alternates().endToEnd();
+        var encrypting =
+                type == PathType.RELAY && endToEnd != null
+                        ? PeerIkeSas.with(endToEnd, observed).current()
+                        : established;
         var details =
                 new PeerPath.Details(
                         type == PathType.RELAY && relay != null ? relay.name() : null,
@@ -41,8 +46,7 @@ final class PathClassifier {
                                 && relay != null
                                 && !relay.peer().equals(peer.peer()),
                         usesTcp(type == PathType.RELAY && relay != null ? relay : peer, observed),
-                        !established.isEmpty()
-                                && established.stream().allMatch(IkeSa::postQuantum));
+                        !encrypting.isEmpty() && encrypting.stream().allMatch(IkeSa::postQuantum));
         return new PeerPath(
                 peer.name(),
                 state,
@@ -65,7 +69,7 @@ final class PathClassifier {
             PeerPlan peer, boolean established, boolean directHealthy, boolean relayUp) {
         return switch (peer.daemon()) {
             case RELAY -> established ? PathType.DIRECT : PathType.NONE;
-            case DIRECT -> {
+            case DIRECT, END_TO_END -> {
                 if (directHealthy) {
                     yield peer.via() == PeerPlan.PathType.LAN ? PathType.LAN : PathType.DIRECT;
                 }

@@ -23,8 +23,10 @@ import io.selvedge.paths.nat.HolePuncher;
 import io.selvedge.paths.nat.IkeWorkerFailureDetector;
 import io.selvedge.paths.nat.NatDiscovery;
 import io.selvedge.paths.nat.TcpFallbackDetector;
+import io.selvedge.paths.sa.EndToEndSaManager;
 import io.selvedge.paths.sa.SaReconciler;
 import io.selvedge.paths.select.PathStateMachine.State;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.PeerPlan;
@@ -76,6 +78,7 @@ public final class PathSelector {
     private final IkeWorkerFailureDetector workerFallback = new IkeWorkerFailureDetector();
     private final SaReconciler tunnels;
     private final Map<String, PathStateMachine> machines = new HashMap<>();
+    private final Map<String, EndToEndSaManager> endToEnd = new HashMap<>();
 
     /**
      * For each peer, the id of the IKE SA that probes were using when the reply count was last
@@ -120,6 +123,9 @@ public final class PathSelector {
                                 plan, observed, peer -> !mayBeStalled(peer, now), now, actions)
                         : null;
         var byEdge = relayByEdge(edge, plan, observed, routes);
+        for (var peer : plan.peers().values()) {
+            relayEndToEnd(peer, observed, healthyPeers, byEdge, now, routes, actions);
+        }
         var connector = relays.connector();
         var link = connector == null ? PathQuality.UNKNOWN : probes.quality(connector.address());
         var punches = holePuncher.step(plan, observed, isRelayUp(), link, now, actions);
@@ -238,6 +244,50 @@ public final class PathSelector {
             }
         }
         return relayed;
+    }
+
+    /**
+     * Maintains the end-to-end tunnel to an edge, and routes the pod CIDRs into it that have no
+     * direct route.
+     */
+    private void relayEndToEnd(
+            PeerPlan peer,
+            IkeSaAndRouteSnapshot observed,
+            Set<String> healthyPeers,
+            Map<String, PeerPlan> byEdge,
+            long now,
+            Map<String, PlannedResource<IpResource>> routes,
+            List<PathAction> actions) {
+        var tunnel = peer.alternates().endToEnd();
+        if (tunnel == null) {
+            return;
+        }
+        var other = healthyPeers.contains(peer.name()) ? peer : byEdge.get(peer.name());
+        var via = other == null ? relays.connector() : other;
+        var path =
+                new EndToEndSaManager.Path(
+                        via == null ? null : via.name(), other != null || !relays.isIsolated());
+        endToEnd.computeIfAbsent(peer.name(), _ -> new EndToEndSaManager())
+                .step(tunnel, observed, path, now, actions);
+        if (PeerIkeSas.with(tunnel, observed).isEstablished()) {
+            var direct =
+                    routesTo(peer).stream()
+                            .filter(route -> routes.containsKey(route.key()))
+                            .map(Route::to)
+                            .toList();
+            int outerMtu =
+                    via == null
+                            ? HostNetworkSettings.TUNNEL_MTU
+                            : pathMtus.getOrDefault(via.address(), HostNetworkSettings.TUNNEL_MTU);
+            addRoutes(
+                    tunnel.routes().stream()
+                            .filter(route -> !direct.contains(route.to()))
+                            .map(route -> route.withRoomForEsp(outerMtu, peer.address()))
+                            .toList(),
+                    "the traffic is relayed, and encrypted end to end",
+                    tunnel,
+                    routes);
+        }
     }
 
     private static int tcpPort(Plan plan) {
@@ -520,6 +570,7 @@ public final class PathSelector {
         }
         paths.keySet().retainAll(seen);
         machines.keySet().retainAll(seen);
+        endToEnd.keySet().retainAll(seen);
         probedSaIds.keySet().retainAll(seen);
         failingSince.keySet().retainAll(addresses);
         probes.retainOnly(addresses);

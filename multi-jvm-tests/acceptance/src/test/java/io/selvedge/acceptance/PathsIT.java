@@ -11,6 +11,7 @@ import io.selvedge.lab.NodeProcess;
 import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.lab.Pinger;
 import io.selvedge.lab.ProcessRunner;
+import io.selvedge.lab.RelayCapture;
 import io.selvedge.testkit.FixtureResetExtension;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -72,8 +73,11 @@ class PathsIT {
     /** The time after which the carrier-grade NAT has dropped a mapping that is not kept alive. */
     private static final Duration NAT_MAPPING_EXPIRY = Duration.ofSeconds(35);
 
-    /** The TTL of a ping reply that has passed through the two nodes and no relay. */
-    private static final String DIRECT_TTL = "ttl=62";
+    /**
+     * What {@link #ping} returns for a direct path: the device to the pod, and no hop between the
+     * nodes.
+     */
+    private static final String DIRECT = "dev ipsec1 ttl=64";
 
     private static final Path EXAMPLE = LabUnderTest.checkout().resolve("examples/paths");
 
@@ -105,13 +109,13 @@ class PathsIT {
     void punchesHolesWhereNatTypesAllow() {
         awaitDirect(HOLE_PUNCHED_PAIRS);
         assertThat(describePath("edge1", "edge3")).matches("relay \\(cloud[12]\\)");
-        assertThat(ping("edge1", "edge2")).contains(DIRECT_TTL);
+        assertThat(ping("edge1", "edge2")).contains(DIRECT);
         assertThat(listSas("edge6", "direct"))
                 .as(
                         "the edges connect through the public side of their shared NAT"
                                 + " (hairpinning)")
                 .containsPattern("remote 'edge7' @ \\S+\\[24501]");
-        assertThat(ping("edge6", "edge7")).contains(DIRECT_TTL);
+        assertThat(ping("edge6", "edge7")).contains(DIRECT);
     }
 
     @Test
@@ -168,7 +172,7 @@ class PathsIT {
         } finally {
             pingers.forEach(Pinger::close);
         }
-        assertThat(ping("edge6", "edge7")).contains(DIRECT_TTL);
+        assertThat(ping("edge6", "edge7")).contains(DIRECT);
     }
 
     @Test
@@ -179,7 +183,7 @@ class PathsIT {
         ends.forEach(NodeProcess::kill);
         try {
             Await.sleep(NAT_MAPPING_EXPIRY);
-            assertThat(ping("edge1", "edge2")).contains(DIRECT_TTL);
+            assertThat(ping("edge1", "edge2")).contains(DIRECT);
         } finally {
             ends.forEach(NodeProcess::start);
         }
@@ -246,7 +250,7 @@ class PathsIT {
             LabUnderTest.awaitAnswered(List.of(relayed, fromConnector), FAILOVER_TIMEOUT);
             fabric.logMeasurement(
                     "no common connector: " + Pinger.stop(List.of(relayed, fromConnector)));
-            assertThat(ping("edge1", "edge3")).contains("ttl=60");
+            assertThat(ping("edge1", "edge3")).contains("dev ipsec2 ttl=62");
         } finally {
             lab.healAll();
         }
@@ -298,10 +302,11 @@ class PathsIT {
                                     "ping",
                                     "-c1",
                                     "-W5",
-                                    "-s1372",
+                                    "-s1310",
                                     "-Mdo",
                                     fabric.lab().podAddress("edge1-a")))
                     .contains("1 received");
+            assertUnreadable("cloud1", "cloud2");
         } finally {
             fabric.run("box-office", "nft", "delete table inet strict");
         }
@@ -355,6 +360,7 @@ class PathsIT {
                                     && describePath("edge3", "edge1").equals("relay (edge4)"));
             LabUnderTest.awaitAnswered(List.of(pinger), FAILOVER_TIMEOUT);
             fabric.logMeasurement("no connector: " + LabUnderTest.stop(pinger));
+            assertUnreadable("edge4");
             var unauthorizedPing =
                     lab.netns("edge1-a")
                             .command(List.of("ping", "-c1", "-W1", lab.podAddress("edge6-a")));
@@ -416,7 +422,7 @@ class PathsIT {
 
         awaitDirect(List.of("1-3"));
         assertThat(listSas("edge1", "direct")).contains(outside + "[4569]");
-        assertThat(ping("edge1", "edge3")).contains(DIRECT_TTL);
+        assertThat(ping("edge1", "edge3")).contains(DIRECT);
     }
 
     private String outsideAddress(String gateway) {
@@ -482,18 +488,44 @@ class PathsIT {
                             listSas(peer, "direct").contains("[" + port + "]")
                                     && fabric.path(peer, "edge2").equals("direct")
                                     && fabric.path("edge2", peer).equals("direct")
-                                    && ping(peer, "edge2").contains(DIRECT_TTL));
+                                    && ping(peer, "edge2").contains(DIRECT));
         }
     }
 
-    /** Sends one ping from pod to pod and returns the output of ping(8). */
+    /**
+     * Pings from pod to pod, and returns the device of that route and the TTL between the two
+     * nodes, or the failure.
+     */
     private String ping(String from, String to) {
         var lab = fabric.lab();
-        return ProcessRunner.run(
-                        lab.netns(from + "-a")
-                                .command(List.of("ping", "-c1", "-W5", lab.podAddress(to + "-a"))),
-                        "")
-                .out();
+        var pod = lab.podAddress(to + "-a");
+        var pods = lab.netns(from + "-a").run("ping", "-c1", "-W5", pod);
+        var nodes =
+                lab.netns(from)
+                        .run("ping", "-c1", "-W5", lab.fabric().member(to).fabricAddress())
+                        .out();
+        return pods.code() != 0
+                ? pods.out()
+                : (lab.netns(from).run("ip", "route", "get", pod).out() + nodes)
+                        .replaceAll("(?s).*(dev \\S+).*( ttl=\\d+).*", "$1$2");
+    }
+
+    private void assertUnreadable(String... relays) {
+        var lab = fabric.lab();
+        try (var capture = new RelayCapture(lab, List.of(relays))) {
+            assertThat(
+                            capture.sees(
+                                    "between-nodes",
+                                    lab.netns("edge1"),
+                                    lab.fabric().member("edge3").fabricAddress()))
+                    .isTrue();
+            assertThat(
+                            capture.sees(
+                                    "between-pods",
+                                    lab.netns("edge1-a"),
+                                    lab.podAddress("edge3-a")))
+                    .isFalse();
+        }
     }
 
     /** Waits until all nodes are healthy and edge1 and edge3 use their preferred connectors. */

@@ -268,7 +268,7 @@ class UplinksIT {
                 "ping",
                 "-c1",
                 "-w10",
-                "-s1372",
+                fabric.path("edge2", "edge1").equals("relay") ? "-s1310" : "-s1372",
                 "-Mdo",
                 fabric.lab().podAddress("edge1-a"));
     }

@@ -17,25 +17,30 @@ import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.IpsecResource;
+import io.selvedge.plan.Plan;
+import io.selvedge.plan.PlannedResource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
+import java.util.SortedMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The IKE daemons of a node.
  *
  * <p>A connector has a main daemon, plus worker daemons if the Fabric configures them. Every other
- * node has two daemons: one for the tunnels to connectors (the relay) and one for direct tunnels.
- * Each of the two has its own tunnel interface, so the path to a peer is selected by a route. The
- * second daemon starts only when the node has a direct tunnel to establish.
+ * node has one daemon each for the tunnels to connectors (the relay), for direct tunnels and for
+ * end-to-end tunnels. Each has its own tunnel interface, so the path to a peer is selected by a
+ * route. The last two start only when the node has such a tunnel to establish.
  */
 record IkeDaemons(
         CharonSupervisor relay,
         @Nullable OnDemandCharon direct,
+        @Nullable OnDemandCharon endToEnd,
         SequencedMap<IkeWorkerDaemon, CharonSupervisor> workers,
         LocalIkeKeyPair key) {
     /**
@@ -71,13 +76,15 @@ record IkeDaemons(
                                 onRepair);
                 workers.put(worker, last);
             }
-            return new IkeDaemons(main, null, workers, key);
+            return new IkeDaemons(main, null, null, workers, key);
         }
         var first = CharonSettings.relay(settings.dataDir(), settings.charon());
         var relay = new CharonSupervisor(first, esp, null, onRepair);
         var second = CharonSettings.direct(settings.dataDir(), settings.charon());
         var direct = new OnDemandCharon(new CharonSupervisor(second, esp, relay, onRepair), key);
-        return new IkeDaemons(relay, direct, new LinkedHashMap<>(), key);
+        var third = CharonSettings.endToEnd(settings.dataDir(), settings.charon());
+        var endToEnd = new OnDemandCharon(new CharonSupervisor(third, esp, relay, onRepair), key);
+        return new IkeDaemons(relay, direct, endToEnd, new LinkedHashMap<>(), key);
     }
 
     void watch(KernelMonitor kernel) {
@@ -118,6 +125,25 @@ record IkeDaemons(
                 .toList();
     }
 
+    /** Like {@link #workerStages}, for the daemons that start on demand. */
+    List<ReconcileStage<IpsecResource>> onDemandStages(Runnable onReconnect) {
+        return direct == null || endToEnd == null
+                ? List.of()
+                : List.of(
+                        stage("ipsec-direct", direct, Plan::direct, onReconnect),
+                        stage("ipsec-end-to-end", endToEnd, Plan::endToEnd, onReconnect));
+    }
+
+    private static ReconcileStage<IpsecResource> stage(
+            String name,
+            OnDemandCharon daemon,
+            Function<Plan, SortedMap<String, PlannedResource<IpsecResource>>> planned,
+            Runnable onReconnect) {
+        var client = daemon.newClient();
+        client.onReconnect(onReconnect);
+        return ReconcileStage.dependent(name, client, planned.andThen(daemon::required));
+    }
+
     /**
      * Returns the workers' tunnel interfaces if a previous agent process installed any worker, and
      * an empty list otherwise.
@@ -134,5 +160,10 @@ record IkeDaemons(
      */
     @Nullable IpsecBackend directBackend() {
         return direct == null ? null : direct.newClient();
+    }
+
+    /** Like {@link #directBackend}, for end-to-end tunnels. */
+    @Nullable IpsecBackend endToEndBackend() {
+        return endToEnd == null ? null : endToEnd.newClient();
     }
 }

@@ -131,14 +131,7 @@ record NodeWiring(
         var relay = daemons.relayBackend();
         stages.add(ReconcileStage.dependent("ipsec", relay, Plan::relay));
         relay.onReconnect(suspectDrift);
-        var direct = daemons.direct();
-        if (direct != null) {
-            var client = direct.newClient();
-            stages.add(
-                    ReconcileStage.dependent(
-                            "ipsec-direct", client, plan -> direct.required(plan.direct())));
-            client.onReconnect(suspectDrift);
-        }
+        stages.addAll(daemons.onDemandStages(suspectDrift));
         return ReconcileActor.create(
                 new Reconciler(
                         stages,
@@ -156,6 +149,7 @@ record NodeWiring(
                 new PathController.Dependencies(
                         daemons.relayBackend(),
                         daemons.directBackend(),
+                        daemons.endToEndBackend(),
                         new PathRouteDriver(new CommandRunner(List.of()), kernel::routingRevision),
                         ledger,
                         statusRegistry.flightRecorder(),

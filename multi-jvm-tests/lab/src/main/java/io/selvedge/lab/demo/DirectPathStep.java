@@ -5,6 +5,7 @@ package io.selvedge.lab.demo;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.PingReport;
+import io.selvedge.plan.HostNetworkSettings;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -50,14 +51,21 @@ record DirectPathStep() implements DemoStep {
     }
 
     /**
-     * Verifies that the TTL of the ping replies changed on every flow that should have moved to a
-     * direct tunnel. Bypassing the relay removes one hop, so the TTL confirms the new path
-     * independently of the nodes' status.
+     * Confirms the direct paths independently of the nodes' status. Bypassing the relay removes one
+     * hop between the fabric addresses, which changes the TTL. Pods never see that hop, so their
+     * routes are checked.
      */
     private static void requireTtlChange(DemoContext context, List<PingReport> reports) {
         Set<String> direct = new HashSet<>();
-        PingStream.of(context.lab(), context.pairs().direct())
-                .forEach(flow -> direct.add(flow.name()));
+        for (var pair : context.pairs().direct()) {
+            direct.add(PingStream.betweenFabricAddresses(context.lab(), pair.b(), pair.a()).name());
+            var pod = context.lab().podAddress(PingStream.firstPod(context.lab(), pair.b()));
+            var route = context.lab().netns(pair.a()).runOrThrow("ip", "route", "get", pod);
+            if (!route.contains(HostNetworkSettings.DIRECT_DEVICE)) {
+                throw new LabException(
+                        "the pods of %s do not use the direct tunnel: %s".formatted(pair, route));
+            }
+        }
         var unchanged =
                 reports.stream()
                         .filter(report ->

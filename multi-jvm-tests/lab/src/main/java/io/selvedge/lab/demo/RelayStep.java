@@ -3,11 +3,14 @@
 package io.selvedge.lab.demo;
 
 import io.selvedge.lab.Await;
+import io.selvedge.lab.Lab;
+import io.selvedge.lab.LabException;
+import io.selvedge.lab.RelayCapture;
 import java.time.Duration;
 
 /**
  * The demo step that prints the tunnels and verifies that edge nodes reach each other through the
- * relay.
+ * relay, which cannot read their pods' traffic.
  */
 record RelayStep() implements DemoStep {
     @Override
@@ -21,7 +24,31 @@ record RelayStep() implements DemoStep {
         var pingers = context.ping(PingStream.of(context.lab(), context.pairs().direct()));
         Await.sleep(Duration.ofSeconds(1));
         var reports = context.stopAndRequireNoLoss(pingers);
-        return "pinged pod and fabric addresses of %s through the relay: %d pings, none lost"
+        requireUnreadable(context.lab(), context.pairs().direct().getFirst());
+        return "pinged pod and fabric addresses of %s through the relay: %d pings, none lost; a capture on the connector does not contain the pods' data"
                 .formatted(context.pairs().direct(), DemoContext.totalSent(reports));
+    }
+
+    private static void requireUnreadable(Lab lab, DemoNodePairs.Pair pair) {
+        var connectors =
+                lab.fabric().members().keySet().stream()
+                        .filter(node -> !lab.fabric().member(node).isEdge())
+                        .toList();
+        try (var capture = new RelayCapture(lab, connectors)) {
+            if (!capture.sees(
+                    "between-nodes",
+                    lab.netns(pair.a()),
+                    lab.fabric().member(pair.b()).fabricAddress())) {
+                throw new LabException(
+                        "the capture on the connector missed a ping between two nodes");
+            }
+            if (capture.sees(
+                    "between-pods",
+                    lab.netns(PingStream.firstPod(lab, pair.a())),
+                    lab.podAddress(PingStream.firstPod(lab, pair.b())))) {
+                throw new LabException(
+                        "the connector can read the traffic between the pods of " + pair);
+            }
+        }
     }
 }

@@ -57,7 +57,7 @@ final class ConnectivityInvariant {
         var verdict = world.packetTracer().send(from, packet);
         if (verdict instanceof PacketVerdict.Delivered) {
             reached[from][to] = true;
-        } else if (reached[from][to] && !isHandshakePending(verdict, packet)) {
+        } else if (reached[from][to] && !isHandshakePending(from, verdict, packet)) {
             throw new InvariantViolation(
                     "connectivity is never interrupted without a fault",
                     ("pods of node %d no longer reach pods of node %d, although no"
@@ -66,11 +66,12 @@ final class ConnectivityInvariant {
         }
     }
 
-    private boolean isHandshakePending(PacketVerdict verdict, OverlayPacket packet) {
+    private boolean isHandshakePending(int from, PacketVerdict verdict, OverlayPacket packet) {
         var links = world.scenario().links();
         return verdict instanceof PacketVerdict.Dropped(var at, _)
                 && world.packetTracer()
                         .isHandshakePending(
+                                from,
                                 at,
                                 packet,
                                 world.timeline().now(),

@@ -56,6 +56,21 @@ final class PacketInvariants {
         if (world.nodes().get(from).host().tables().pods().isEmpty()) {
             return;
         }
+        var scenario = world.scenario();
+        var sender = world.nodes().get(from).host();
+        if (!scenario.isConnector(from)
+                && !scenario.isConnector(to)
+                && scenario.clusterOf(from) == scenario.clusterOf(to)
+                && sender.tables()
+                        .pairs()
+                        .contains(new AllowedCidrPair(pods.get(from), pods.get(to)))
+                && !sender.hasFalseSuccess()
+                && world.packetTracer().revealsToConnector(from, packet(from, to))) {
+            throw new InvariantViolation(
+                    "relays cannot read pod traffic",
+                    "node %d sends the packets for the pods of node %d to a connector"
+                            .formatted(from, to));
+        }
         switch (world.packetTracer().send(from, packet(from, to))) {
             case PacketVerdict.Dropped _ -> {}
             case PacketVerdict.Leaked(var at) -> {

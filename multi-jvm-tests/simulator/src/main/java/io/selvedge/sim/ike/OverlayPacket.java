@@ -34,6 +34,8 @@ public record OverlayPacket(
         POD,
         /** Gossip or an encapsulated packet, between two fabric or control addresses. */
         CONTROL,
+        /** An IKE or ESP packet of an end-to-end tunnel. */
+        END_TO_END,
         /** An ICMP echo request or reply between two fabric addresses. */
         ECHO,
         /**

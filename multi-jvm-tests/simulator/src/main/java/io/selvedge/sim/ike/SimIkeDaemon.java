@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,11 +57,35 @@ public final class SimIkeDaemon {
     private long changes;
     private boolean running = true;
 
+    /**
+     * Sends the packets of the daemon for end-to-end tunnels; null if the daemon uses the underlay.
+     */
+    private @Nullable Consumer<OverlayPacket> overlay;
+
     public SimIkeDaemon(VirtualTimeScheduler timeline, SimUnderlay underlay, int node, int port) {
         this.timeline = timeline;
         this.underlay = underlay;
         this.node = node;
         this.port = port;
+    }
+
+    /**
+     * Makes this the daemon for end-to-end tunnels, which has no DPD and makes only one attempt to
+     * connect.
+     */
+    public SimIkeDaemon through(Consumer<OverlayPacket> sender) {
+        overlay = sender;
+        return this;
+    }
+
+    /** Returns the packet that transports a packet of an end-to-end tunnel. */
+    public static OverlayPacket outer(SimIkeSa sa, IkePacket packet) {
+        return outer(sa.local, sa.remote, packet);
+    }
+
+    private static OverlayPacket outer(IpAddress from, UdpEndpoint to, IkePacket packet) {
+        return new OverlayPacket(
+                from, to.address(), OverlayPacket.Kind.END_TO_END, packet.size(), packet);
     }
 
     public int port() {
@@ -250,7 +275,16 @@ public final class SimIkeDaemon {
         long id = ++lastId;
         // Including the node and the port makes the SPI unique across all daemons.
         long spi = (id << 24) | ((long) node << 17) | port;
-        var sa = new SimIkeSa(id, spi, connection, initiator, underlay.addressOf(node), remote);
+        var sa =
+                new SimIkeSa(
+                        id,
+                        spi,
+                        connection,
+                        initiator,
+                        overlay == null
+                                ? underlay.addressOf(node)
+                                : Objects.requireNonNull(connection.localAddress()),
+                        remote);
         sa.lastInboundAt = timeline.now();
         sas.put(id, sa);
         bySpi.put(sa.spi, sa);
@@ -283,13 +317,24 @@ public final class SimIkeDaemon {
     }
 
     void send(SimIkeSa sa, IkePacket packet) {
-        if (underlay.addressOf(node).equals(sa.local)) {
+        if (overlay != null) {
+            overlay.accept(outer(sa, packet));
+        } else if (underlay.addressOf(node).equals(sa.local)) {
             underlay.send(node, port, sa.remote, packet.size(), packet);
         }
     }
 
     void reply(UdpEndpoint to, IkePacket packet) {
-        underlay.send(node, port, to, packet.size(), packet);
+        if (overlay == null) {
+            underlay.send(node, port, to, packet.size(), packet);
+        } else if (!connections.isEmpty()) {
+            overlay.accept(
+                    outer(
+                            Objects.requireNonNull(
+                                    connections.firstEntry().getValue().localAddress()),
+                            to,
+                            packet));
+        }
     }
 
     /**
@@ -318,6 +363,10 @@ public final class SimIkeDaemon {
     }
 
     private void giveUp(SimIkeSa sa) {
+        if (overlay != null) {
+            remove(sa);
+            return;
+        }
         if (!sa.established) {
             var addresses = sa.connection.remoteAddresses();
             sa.rounds++;
@@ -345,7 +394,9 @@ public final class SimIkeDaemon {
         sa.establishedAt = timeline.now();
         sa.pending = null;
         terminate(sa.replaces);
-        scheduleDpd(sa);
+        if (overlay == null) {
+            scheduleDpd(sa);
+        }
         changed();
     }
 

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param filtered whether Selvedge's packet filter is installed; without it every packet passes
  * @param protectedCidrs the prefixes that the filter protects and allows to leave the host only
  *     through tunnels
+ * @param endToEnd the prefixes whose packets must not pass a tunnel to a connector
  * @param unreachable the prefixes that are unreachable unless a tunnel leads to them
  * @param pathRules the address families that are routed by path routes: true for IPv6, false for
  *     IPv4
@@ -39,6 +40,7 @@ public record KernelTables(
         boolean filtered,
         List<Cidr> protectedCidrs,
         List<Cidr> fabric,
+        List<Cidr> endToEnd,
         Set<FilterResource.AllowedCidrPair> pairs,
         List<Cidr> unreachable,
         List<IpAddress> addresses,
@@ -58,6 +60,7 @@ public record KernelTables(
     static KernelTables of(SimHost host) {
         var protectedCidrs = new ArrayList<Cidr>();
         var fabric = new ArrayList<Cidr>();
+        var endToEnd = new ArrayList<Cidr>();
         var pairs = new HashSet<FilterResource.AllowedCidrPair>();
         var members = new ArrayList<FilterResource.CommunityCidr>();
         boolean filtered = false;
@@ -66,6 +69,7 @@ public record KernelTables(
                 case FilterResource.FixedRules _ -> filtered = true;
                 case FilterResource.AllowedCidrPair pair -> pairs.add(pair);
                 case FilterResource.CommunityCidr member -> members.add(member);
+                case FilterResource.EndToEndCidr(var cidr) -> endToEnd.add(cidr);
                 case FilterResource.ClusterCidr(var cidr) -> protectedCidrs.add(cidr);
                 case FilterResource.FabricCidr(var cidr) -> {
                     protectedCidrs.add(cidr);
@@ -132,6 +136,7 @@ public record KernelTables(
                 filtered,
                 protectedCidrs,
                 fabric,
+                endToEnd,
                 pairs,
                 unreachable,
                 addresses,
@@ -157,7 +162,12 @@ public record KernelTables(
                         && packet.isBetweenControlAddresses())) {
             return true;
         }
+        boolean needsCommunity =
+                packet.kind() == OverlayPacket.Kind.END_TO_END
+                        && !isLocal(packet.source())
+                        && !isLocal(packet.destination());
         if (packet.kind() != OverlayPacket.Kind.POD
+                && !needsCommunity
                 && SimHost.anyContains(fabric, packet.source())
                 && SimHost.anyContains(fabric, packet.destination())) {
             return true;

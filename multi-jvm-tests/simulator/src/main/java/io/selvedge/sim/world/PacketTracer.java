@@ -7,6 +7,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpResource;
 import io.selvedge.plan.IpResource.Route;
+import io.selvedge.sim.ike.IkePacket;
 import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.ike.SimIkeDaemon;
 import io.selvedge.sim.ike.SimIkeSa;
@@ -172,6 +173,9 @@ public final class PacketTracer {
                 case Blocked(var reason) -> {
                     return new Dropped(at, reason);
                 }
+                case Tunneled(var daemon, var sa) when daemon.equals(host.endToEnd()) -> {
+                    return sendEndToEnd(at, sa, packet, updateState);
+                }
                 case Tunneled(var daemon, var sa) -> {
                     int next = nextHop(daemon, sa, packet, updateState);
                     if (next < 0) {
@@ -190,6 +194,30 @@ public final class PacketTracer {
             }
         }
         return new Dropped(at, "routing loop");
+    }
+
+    private PacketVerdict sendEndToEnd(
+            int from, SimIkeSa sa, OverlayPacket packet, boolean updateState) {
+        long spi = Objects.requireNonNull(hosts.get(from).endToEnd()).peerSpi(sa);
+        var outer = SimIkeDaemon.outer(sa, new IkePacket.Esp(spi, packet));
+        var verdict = sendThroughTunnels(from, outer, updateState);
+        if (!(verdict instanceof Delivered)) {
+            return verdict;
+        }
+        int to = ownerOf(from, outer.destination());
+        var receiver = hosts.get(to).endToEnd();
+        if (receiver == null || !receiver.accepts(spi, packet.source(), packet.destination())) {
+            return new Dropped(from, "the peer lacks the end-to-end SA");
+        }
+        return hosts.get(to).tables().accepts(packet)
+                ? verdict
+                : new Dropped(to, "rejected by the receiver's filter");
+    }
+
+    /** Returns whether a node would send a packet to a connector, which could read it. */
+    public boolean revealsToConnector(int from, OverlayPacket packet) {
+        return egress(hosts.get(from), packet) instanceof Tunneled(var daemon, _)
+                && daemon.equals(hosts.get(from).relay());
     }
 
     /** Returns whether an ICMP echo request would be answered now, without changing any state. */
@@ -227,7 +255,19 @@ public final class PacketTracer {
      * yet, so that the peer would drop the packet. The node agent cannot prevent this brief loss,
      * because userspace ESP always uses the newest SA.
      */
-    public boolean isHandshakePending(int at, OverlayPacket packet, long now, long oneWayMillis) {
+    public boolean isHandshakePending(
+            int from, int at, OverlayPacket packet, long now, long oneWayMillis) {
+        if (egress(hosts.get(from), packet) instanceof Tunneled(var daemon, var sa)
+                && daemon.equals(hosts.get(from).endToEnd())) {
+            // The reply passes up to two connectors.
+            return sa.isReplyInFlight(now, 3 * oneWayMillis)
+                    || isHandshakePending(
+                            from,
+                            at,
+                            SimIkeDaemon.outer(sa, new IkePacket.Esp(0, packet)),
+                            now,
+                            oneWayMillis);
+        }
         return egress(hosts.get(at), packet) instanceof Tunneled(_, var sa)
                 && sa.isReplyInFlight(now, oneWayMillis);
     }
@@ -312,11 +352,18 @@ public final class PacketTracer {
                                 && forwarded.table() == HostNetworkSettings.FORWARDING_TABLE))) {
             return new Forwarded(Objects.requireNonNull(forwarded.encapsulation()));
         }
+        boolean toConnector =
+                path == null || HostNetworkSettings.RELAY_DEVICE.equals(path.device());
+        if (toConnector && SimHost.anyContains(tables.endToEnd(), to)) {
+            return new Blocked("no end-to-end tunnel");
+        }
         if (path != null) {
             var daemon =
-                    SimulatedFabric.DEFAULTS.directDevice().equals(path.device())
-                            ? direct
-                            : host.relay();
+                    HostNetworkSettings.END_TO_END_DEVICE.equals(path.device())
+                            ? host.endToEnd()
+                            : SimulatedFabric.DEFAULTS.directDevice().equals(path.device())
+                                    ? direct
+                                    : host.relay();
             var sa = daemon == null ? null : daemon.outbound(packet.source(), to);
             return sa == null || daemon == null
                     ? new Blocked("the path route has no tunnel")

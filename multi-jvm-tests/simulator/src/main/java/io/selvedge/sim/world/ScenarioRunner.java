@@ -29,6 +29,7 @@ import io.selvedge.sim.scenario.ScenarioEvent.NodeIsolated;
 import io.selvedge.sim.scenario.ScenarioEvent.NodeReconnected;
 import io.selvedge.sim.scenario.ScenarioEvent.NodeRemoved;
 import io.selvedge.sim.scenario.ScenarioEvent.NodeStarted;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
@@ -237,6 +238,9 @@ public final class ScenarioRunner {
         var daemon = direct ? host.direct() : host.relay();
         if (daemon != null && host.isOn()) {
             action.accept(daemon);
+            if (direct && world.timeline().now() % 2 == 0) {
+                action.accept(Objects.requireNonNull(host.endToEnd()));
+            }
         }
     }
 }

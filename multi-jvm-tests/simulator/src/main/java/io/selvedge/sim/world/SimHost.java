@@ -30,6 +30,7 @@ public final class SimHost {
     private final InjectedFaults directFaults;
     private final SimIkeDaemon relay;
     private final @Nullable SimIkeDaemon direct;
+    private final @Nullable SimIkeDaemon endToEnd;
     private @Nullable KernelTables tables;
     private long tablesVersion = -1;
     private boolean on;
@@ -39,7 +40,11 @@ public final class SimHost {
      *
      * @param direct the IKE daemon for direct tunnels, or null on a connector
      */
-    SimHost(CrashPoint crashPoint, SimIkeDaemon relay, @Nullable SimIkeDaemon direct) {
+    SimHost(
+            CrashPoint crashPoint,
+            SimIkeDaemon relay,
+            @Nullable SimIkeDaemon direct,
+            @Nullable SimIkeDaemon endToEnd) {
         this.ip = new SimKernelDriver<>("ip", new InjectedFaults(crashPoint));
         this.filter = new SimKernelDriver<>("nft", new InjectedFaults(crashPoint));
         this.cni = new SimKernelDriver<>("cni", new InjectedFaults(crashPoint));
@@ -48,6 +53,7 @@ public final class SimHost {
         this.directFaults = new InjectedFaults(crashPoint);
         this.relay = relay;
         this.direct = direct;
+        this.endToEnd = endToEnd;
     }
 
     public SimKernelDriver<IpResource> ip() {
@@ -78,6 +84,10 @@ public final class SimHost {
         return direct;
     }
 
+    public @Nullable SimIkeDaemon endToEnd() {
+        return endToEnd;
+    }
+
     InjectedFaults relayFaults() {
         return relayFaults;
     }
@@ -96,10 +106,12 @@ public final class SimHost {
 
     /**
      * Returns the host's IKE daemons: first the daemon for tunnels with connectors, then, on an
-     * edge, the daemon for direct tunnels between edges.
+     * edge, the daemons for direct and end-to-end tunnels.
      */
     public List<SimIkeDaemon> daemons() {
-        return direct == null ? List.of(relay) : List.of(relay, direct);
+        return direct == null || endToEnd == null
+                ? List.of(relay)
+                : List.of(relay, direct, endToEnd);
     }
 
     public boolean isOn() {
@@ -160,7 +172,10 @@ public final class SimHost {
 
     /** Returns a counter that increases with every change to the host's kernel state or IKE SAs. */
     public long changes() {
-        return kernelChanges() + relay.changes() + (direct == null ? 0 : direct.changes());
+        return kernelChanges()
+                + relay.changes()
+                + (direct == null ? 0 : direct.changes())
+                + (endToEnd == null ? 0 : endToEnd.changes());
     }
 
     private long kernelChanges() {

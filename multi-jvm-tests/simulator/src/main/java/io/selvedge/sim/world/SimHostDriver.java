@@ -21,9 +21,11 @@ import io.selvedge.sim.ike.SimIpsecBackend;
 import io.selvedge.sim.net.UdpEndpoint;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Runs the production reconciler and path controller on a simulated host, in place of the actors
@@ -54,6 +56,11 @@ final class SimHostDriver {
                 directDaemon == null
                         ? null
                         : new SimIpsecBackend(directDaemon, key, host.directFaults());
+        var endToEndDaemon = host.endToEnd();
+        var endToEnd =
+                endToEndDaemon == null
+                        ? null
+                        : new SimIpsecBackend(endToEndDaemon, key, host.directFaults());
         var stages = new ArrayList<ReconcileStage<?>>();
         stages.add(ReconcileStage.protective("routes", host.ip(), Plan::ip));
         stages.add(ReconcileStage.protective("filter", host.filter(), Plan::filter));
@@ -61,6 +68,9 @@ final class SimHostDriver {
         stages.add(ReconcileStage.dependent("ipsec", relay, Plan::relay));
         if (direct != null) {
             stages.add(ReconcileStage.dependent("ipsec-direct", direct, Plan::direct));
+        }
+        if (endToEnd != null) {
+            stages.add(ReconcileStage.dependent("ipsec-end-to-end", endToEnd, Plan::endToEnd));
         }
         var pathProbeRate = new ProbeRateController(node.clock()::monotonicMillis);
         reconciler =
@@ -78,6 +88,7 @@ final class SimHostDriver {
                         new PathController.Dependencies(
                                 relay,
                                 direct,
+                                endToEnd,
                                 host.paths(),
                                 ledger,
                                 new FlightRecorder(node.clock()::monotonicMillis),
@@ -107,12 +118,12 @@ final class SimHostDriver {
                                 node.clock()),
                         node.clock()::monotonicMillis,
                         this::runPathTask);
-        relay.onChange(this::schedulePathReconcile);
-        relay.onReconnect(this::suspectDrift);
-        if (direct != null) {
-            direct.onChange(this::schedulePathReconcile);
-            direct.onReconnect(this::suspectDrift);
-        }
+        Stream.of(relay, direct, endToEnd)
+                .filter(Objects::nonNull)
+                .forEach(daemon -> {
+                    daemon.onChange(this::schedulePathReconcile);
+                    daemon.onReconnect(this::suspectDrift);
+                });
     }
 
     /** Returns the number of operations applied to the host so far. */

@@ -10,6 +10,7 @@ import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Subject;
 import io.selvedge.paths.IkeEndpoint;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.node.RecordReplica;
 import io.selvedge.replication.record.SignedRecord;
@@ -63,7 +64,15 @@ public final class SimNode {
                                 timeline, world.underlay(), number, connector ? 4500 : 4600),
                         connector
                                 ? null
-                                : new SimIkeDaemon(timeline, world.underlay(), number, 4500));
+                                : new SimIkeDaemon(timeline, world.underlay(), number, 4500),
+                        connector
+                                ? null
+                                : new SimIkeDaemon(
+                                                timeline,
+                                                world.underlay(),
+                                                number,
+                                                HostNetworkSettings.END_TO_END_PORT)
+                                        .through(packet -> world.forward(number, packet)));
     }
 
     static IkeKey ikeKey(int node) {

@@ -314,6 +314,11 @@ public final class SimulatedFabric {
             }
         } else if (packet.content() instanceof OverlayPacket inner) {
             deliver(node, inner, false, corrupt);
+        } else if (packet.content() instanceof IkePacket message) {
+            var daemon = node.host().endToEnd();
+            if (daemon != null && !corrupt) {
+                daemon.receive(new UdpEndpoint(packet.source(), daemon.port()), message);
+            }
         } else if (tables.accepts(packet) && packet.content() instanceof Bytes datagram) {
             int sender = packetTracer.ownerOf(node.number(), packet.source());
             trace.message(sender, node.number(), () -> describe(datagram));

@@ -110,7 +110,10 @@ public record CharonSettings(
         return Stream.concat(
                         IkeWorkerDaemon.ALL.reversed().stream()
                                 .map(each -> worker(dataDir, binary, each)),
-                        Stream.of(direct(dataDir, binary), relay(dataDir, binary)))
+                        Stream.of(
+                                endToEnd(dataDir, binary),
+                                direct(dataDir, binary),
+                                relay(dataDir, binary)))
                 .toList();
     }
 
@@ -145,6 +148,23 @@ public record CharonSettings(
                 HostNetworkSettings.DIRECT_TABLE,
                 AFTER_MAIN,
                 HostNetworkSettings.DIRECT_DEVICE);
+    }
+
+    /** Returns the settings for the daemon that handles an edge's tunnels through relays. */
+    public static CharonSettings endToEnd(Path dataDir, Path binary) {
+        return new CharonSettings(
+                daemonDir(dataDir, "e2e"),
+                binary,
+                List.of(),
+                0,
+                HostNetworkSettings.END_TO_END_PORT,
+                HostNetworkSettings.END_TO_END_TABLE,
+                AFTER_MAIN,
+                HostNetworkSettings.END_TO_END_DEVICE);
+    }
+
+    boolean isEndToEnd() {
+        return table == HostNetworkSettings.END_TO_END_TABLE;
     }
 
     private static Path daemonDir(Path dataDir, String daemon) {
@@ -254,7 +274,9 @@ public record CharonSettings(
                         natPort,
                         table,
                         tablePriority,
-                        natPort != 0 && tablePriority == BEFORE_MAIN ? "no" : "yes",
+                        isEndToEnd() || (natPort != 0 && tablePriority == BEFORE_MAIN)
+                                ? "no"
+                                : "yes",
                         socket(),
                         log());
     }

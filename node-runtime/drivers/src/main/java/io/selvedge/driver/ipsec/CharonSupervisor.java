@@ -4,12 +4,14 @@ package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.file.BoundedFileReader;
+import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
@@ -42,6 +44,12 @@ public final class CharonSupervisor {
     private static final Duration BUSY_TIMEOUT = Duration.ofSeconds(30);
 
     private static final int MAX_CONFIG_BYTES = 64 * 1024;
+
+    /** The link group that identifies the placeholder of {@link #launch}. */
+    private static final int PLACEHOLDER_GROUP = 0x5e1e0001;
+
+    /** Serializes the starts of the daemons that have this one as their predecessor. */
+    private final Object successorLock = new Object();
 
     private final CharonSettings settings;
     private final EspBackend configuredEsp;
@@ -202,13 +210,52 @@ public final class CharonSupervisor {
         try {
             launcher.requireBinary();
             unverified = true;
-            verify(launcher.launch(prepare()));
+            verify(launch());
             hasRun = true;
             return true;
         } catch (IOException failure) {
             startFailure = failure;
             startFailedAt = System.nanoTime();
             throw failure;
+        }
+    }
+
+    /**
+     * Starts the daemon. With userspace ESP, it takes the lowest free device number. The end-to-end
+     * daemon must not depend on the direct daemon, so a placeholder occupies that number during its
+     * start.
+     */
+    private ProcessHandle launch() throws IOException {
+        if (predecessor == null) {
+            return launcher.launch(prepare());
+        }
+        var host = new CommandRunner(settings.launcher());
+        var group = Integer.toString(PLACEHOLDER_GROUP);
+        var remove = List.of("ip", "link", "delete", "group", group);
+        synchronized (predecessor.successorLock) {
+            var _ = host.attempt(Map.of(), "", remove); // after a crash of the agent
+            var esp = prepare();
+            if (!settings.isEndToEnd() || esp == EspBackend.KERNEL) {
+                return launcher.launch(esp);
+            }
+            var _ =
+                    host.attempt(
+                            Map.of(),
+                            "",
+                            List.of(
+                                    "ip",
+                                    "link",
+                                    "add",
+                                    HostNetworkSettings.DIRECT_DEVICE,
+                                    "group",
+                                    group,
+                                    "type",
+                                    "bridge"));
+            try {
+                return launcher.launch(esp);
+            } finally {
+                var _ = host.attempt(Map.of(), "", remove);
+            }
         }
     }
 

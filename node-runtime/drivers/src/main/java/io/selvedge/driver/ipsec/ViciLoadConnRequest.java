@@ -73,7 +73,7 @@ final class ViciLoadConnRequest {
                         connection.name(),
                         settings(
                                 connection,
-                                daemon.natPort(),
+                                daemon,
                                 proposals,
                                 IkeWildcardAddresses.forNextConnection(loaded),
                                 children(connection, daemon, esp)))
@@ -82,10 +82,11 @@ final class ViciLoadConnRequest {
 
     private static ViciMessage settings(
             Connection connection,
-            int natPort,
+            CharonSettings daemon,
             List<String> proposals,
             IkeWildcardAddresses wildcard,
             ViciMessage children) {
+        int natPort = daemon.natPort();
         boolean anyRemote = connection.remoteAddresses().isEmpty();
         var remote =
                 anyRemote
@@ -99,8 +100,10 @@ final class ViciLoadConnRequest {
                         .put("encap", "yes")
                         .put("mobike", "no")
                         // Health probes arrive more often, so a working tunnel sends no DPD.
-                        .put("dpd_delay", "20s")
-                        .put("keyingtries", "0")
+                        // An end-to-end tunnel must cost nothing while it is unused or its peer is
+                        // offline.
+                        .put("dpd_delay", daemon.isEndToEnd() ? "0s" : "20s")
+                        .put("keyingtries", daemon.isEndToEnd() ? "1" : "0")
                         .put("unique", "never")
                         .put("rekey_time", Integer.toString(rekeySeconds(connection.name())))
                         .section("local", auth(connection.localId(), connection.localKey()))
@@ -164,7 +167,12 @@ final class ViciLoadConnRequest {
         }
         var children = ViciMessage.builder();
         all.forEach((name, selectors) -> {
-            var child = child(selectors, connection.initiator() && name.equals(connection.child()));
+            var child =
+                    child(
+                            selectors,
+                            connection.initiator()
+                                    && !daemon.isEndToEnd()
+                                    && name.equals(connection.child()));
             if (esp == EspBackend.KERNEL) {
                 XfrmChildConfig.add(child, connection, selectors.remote(), daemon.interfaceId());
             } else {
@@ -197,7 +205,10 @@ final class ViciLoadConnRequest {
                         ? REQID_OWN
                         : REQID_RELAYED;
         int peer =
-                Stream.concat(selectors.remote().stream(), selectors.local().stream())
+                Stream.concat(
+                                Stream.concat(
+                                        selectors.remote().stream(), selectors.local().stream()),
+                                connection.remoteAddresses().stream().map(IpAddress::asCidr))
                         .filter(XfrmChildConfig::isSingleAddress)
                         .findFirst()
                         .map(XfrmChildConfig::low16Bits)

@@ -24,6 +24,8 @@ record NftFilterElement(PacketFilterPrefixSet set, FilterElementCidrs tuple) {
             case FilterResource.AllowedCidrPair(var source, var destination) ->
                     of(PacketFilterPrefixSet.ALLOWED_PAIRS, source, destination);
             case FilterResource.LocalPodCidr(var cidr) -> of(PacketFilterPrefixSet.OWN_PODS, cidr);
+            case FilterResource.EndToEndCidr(var cidr) ->
+                    of(PacketFilterPrefixSet.END_TO_END, cidr);
             case FilterResource.ClusterCidr(var cidr) -> of(PacketFilterPrefixSet.CLUSTER, cidr);
             case FilterResource.FabricCidr(var cidr) -> of(PacketFilterPrefixSet.FABRIC, cidr);
             case FilterResource.OverlappingUnderlayPrefix(var cidr) ->

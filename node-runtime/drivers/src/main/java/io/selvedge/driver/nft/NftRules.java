@@ -44,6 +44,14 @@ final class NftRules {
      */
     private static final String TUNNEL_MARK = "0x800";
 
+    /**
+     * Accepts the outer packets of this node's end-to-end tunnels. Relays use {@link
+     * CommunitySets}.
+     */
+    private static final String END_TO_END =
+            "udp dport %d IP saddr @fabricN IP daddr @fabricN accept"
+                    .formatted(HostNetworkSettings.END_TO_END_PORT);
+
     private final NftTable.Builder table;
     private final FilterResource.FixedRules fixed;
     private final OverlayRules overlay;
@@ -139,6 +147,7 @@ final class NftRules {
         if (fixed.limitsTcpRate()) {
             input.add("jump limit_other");
         }
+        input.add(END_TO_END);
         // Another Service proxy may listen at a cluster IP that it has assigned to the host.
         input.add("IP saddr @own_podsN IP daddr @servicesN accept");
         input.addAll(TcpRateLimit.SEGMENTS.rules(fixed));
@@ -152,6 +161,7 @@ final class NftRules {
             output.addFirst(IkeRateLimit.ikeMatch("sport") + " jump ike_responses");
         }
         output.add("oifname \"lo\" accept");
+        output.add(END_TO_END);
         if (fixed.asymmetric()) {
             output.add(forwardedPackets() + " accept");
         }
@@ -357,6 +367,9 @@ final class NftRules {
         lines.addAll(overlay.fromCloud());
         matchProtected("counter name \"spoof_dropped\" drop", lines);
         var tunnelled = new ArrayList<>(List.of("IP saddr @own_podsN " + OverlayRules.SPOOFED));
+        tunnelled.add(
+                "iifname \"%s\" IP saddr @end_to_endN %s"
+                        .formatted(HostNetworkSettings.RELAY_DEVICE, OverlayRules.SPOOFED));
         tunnelled.addAll(overlay.fromTunnel());
         if (fixed.asymmetric()) {
             tunnelled.add(forwardedPackets() + " notrack");
@@ -382,17 +395,22 @@ final class NftRules {
 
     /**
      * Renders the chain that runs after all NAT and drops packets to protected addresses that would
-     * leave the host unencrypted.
+     * leave the host unencrypted, or that a connector could read although they are for an edge.
      */
     private void cleartextGuardChain() {
         var lines = fastPathRules("", "daddr");
         lines.add("IP daddr @servicesN oifname != \"lo\" counter name \"service_dropped\" drop");
         lines.addAll(rulePerDevice("oifname", fixed.localDevices(), "accept"));
         if (HAS_XFRM) {
+            lines.add("meta mark & %s != 0 rt ipsec exists accept".formatted(TUNNEL_MARK));
+        }
+        lines.add(
+                "oifname \"%s\" IP daddr @end_to_endN drop"
+                        .formatted(HostNetworkSettings.RELAY_DEVICE));
+        if (HAS_XFRM) {
             lines.add(
                     "oifname %s meta mark set meta mark | %s accept"
                             .formatted(names(fixed.tunnelDevices()), TUNNEL_MARK));
-            lines.add("meta mark & %s != 0 rt ipsec exists accept".formatted(TUNNEL_MARK));
         }
         lines.addAll(overlay.toOverlay());
         lines.add("oifname " + internalDevices + " accept");

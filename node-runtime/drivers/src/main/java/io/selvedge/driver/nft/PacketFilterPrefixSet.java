@@ -14,6 +14,7 @@ import java.util.Locale;
 enum PacketFilterPrefixSet {
     ALLOWED_PAIRS,
     OWN_PODS,
+    END_TO_END,
     CLUSTER,
     FABRIC,
     SERVICES,
@@ -37,6 +38,7 @@ enum PacketFilterPrefixSet {
             case ALLOWED_PAIRS ->
                     new FilterResource.AllowedCidrPair(cidrs.getFirst(), cidrs.getLast());
             case OWN_PODS -> new FilterResource.LocalPodCidr(cidrs.getFirst());
+            case END_TO_END -> new FilterResource.EndToEndCidr(cidrs.getFirst());
             case CLUSTER -> new FilterResource.ClusterCidr(cidrs.getFirst());
             case FABRIC -> new FilterResource.FabricCidr(cidrs.getFirst());
             case SERVICES -> new FilterResource.ServiceCidr(cidrs.getFirst());

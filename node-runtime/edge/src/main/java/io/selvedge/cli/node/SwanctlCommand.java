@@ -44,6 +44,11 @@ final class SwanctlCommand implements Callable<Integer> {
     private boolean direct;
 
     @Option(
+            names = "--end-to-end",
+            description = "Use the IKE daemon that handles an edge node's tunnels through relays.")
+    private boolean endToEnd;
+
+    @Option(
             names = "--worker",
             paramLabel = "N",
             description =
@@ -64,8 +69,8 @@ final class SwanctlCommand implements Callable<Integer> {
             throw new CommandException(
                     ExitCode.UNREACHABLE,
                     ("the IKE daemon's socket %s does not exist: check that the node"
-                                    + " has been started; the --direct daemon starts with the first"
-                                    + " direct tunnel, and a connector has"
+                                    + " has been started; the --direct and --end-to-end daemons start with their first"
+                                    + " tunnel, and a connector has"
                                     + " workers only if the Fabric sets connectorWorkers")
                             .formatted(daemon.socket()));
         }
@@ -76,6 +81,9 @@ final class SwanctlCommand implements Callable<Integer> {
         if (worker != 0) {
             return CharonSettings.worker(
                     node.dataDir(), node.charon(), new IkeWorkerDaemon(worker));
+        }
+        if (endToEnd) {
+            return CharonSettings.endToEnd(node.dataDir(), node.charon());
         }
         return direct
                 ? CharonSettings.direct(node.dataDir(), node.charon())

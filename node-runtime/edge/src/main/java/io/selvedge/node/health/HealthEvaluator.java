@@ -40,7 +40,7 @@ record HealthEvaluator(
         LongSupplier millis) {
     /** The node components that must work for any tunnel to be established. */
     private static final List<String> REQUIRED_COMPONENTS =
-            List.of("routes", "filter", "plan", "ipsec", "ipsec-direct");
+            List.of("routes", "filter", "plan", "ipsec", "ipsec-direct", "ipsec-end-to-end");
 
     /** The loss that exceeds that of two links with the highest supported loss. */
     private static final double MAX_LOSS = 0.8;

@@ -22,6 +22,7 @@ import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.PeerHealth.FailureStage;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.plan.FilterResource.AllowedCidrPair;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan;
@@ -194,9 +195,7 @@ final class PathDiagnoser {
         var tunnels =
                 new TreeSet<String>(
                         IkeWorkerDaemon.areEnabled(plan) ? IkeWorkerDaemon.DEVICES : List.of());
-        plan.peers()
-                .values()
-                .forEach(peer -> peer.routes().forEach(route -> tunnels.add(route.device())));
+        plan.tunnels().forEach(peer -> peer.routes().forEach(route -> tunnels.add(route.device())));
         var flows = new HashSet<Flow>();
         var ikeAddresses = new TreeSet<IpAddress>();
         for (var each : cases) {
@@ -326,6 +325,15 @@ final class PathDiagnoser {
                                 .formatted(out.device()),
                         "run 'ip rule' and 'ip route get %s' to find it"
                                 .formatted(probeTarget.target()));
+            }
+            if (problem.unreachable().peer().alternates().endToEnd() != null
+                    && HostNetworkSettings.RELAY_DEVICE.equals(out.device())
+                    && (out.dropped() == null || out.dropped().isManaged())) {
+                return new Fault(
+                        FailureStage.REMOTE,
+                        "the peer does not respond through the relay, so no end-to-end tunnel is established",
+                        "check that the peer is running, and that both hosts accept UDP port %d from the interfaces ipsec*"
+                                .formatted(HostNetworkSettings.END_TO_END_PORT));
             }
             if (!out.left() || out.dropped() != null) {
                 return localFault(

@@ -90,6 +90,7 @@ public final class PathController implements AutoCloseable {
      *
      * @param direct the IKE daemon for direct tunnels; null on a connector, which has only relay
      *     tunnels
+     * @param endToEnd the IKE daemon for end-to-end tunnels; null on a connector
      * @param core receives the result of each reconciliation and reports of suspected drift
      * @param connectorProbers creates the probers that compare connectors
      * @param clusterProbers creates the probers for remote connectors, which probe at the constant
@@ -101,6 +102,7 @@ public final class PathController implements AutoCloseable {
     public record Dependencies(
             IpsecBackend relay,
             @Nullable IpsecBackend direct,
+            @Nullable IpsecBackend endToEnd,
             Driver<IpResource> routes,
             DriverOperationCounter ledger,
             FlightRecorder flightRecorder,
@@ -427,9 +429,19 @@ public final class PathController implements AutoCloseable {
     private IkeSaAndRouteSnapshot observe() throws IOException {
         var installed = routes == null ? deps.routes().observe() : routes;
         routes = installed;
-        var relay = listSas(IkeDaemon.RELAY, deps.relay());
-        var direct = listSas(IkeDaemon.DIRECT, deps.direct());
-        return new IkeSaAndRouteSnapshot(relay, direct, installed);
+        var sas = new EnumMap<IkeDaemon, List<IkeSa>>(IkeDaemon.class);
+        for (var daemon : IkeDaemon.values()) {
+            sas.put(daemon, listSas(daemon));
+        }
+        return new IkeSaAndRouteSnapshot(sas, installed);
+    }
+
+    private @Nullable IpsecBackend backend(IkeDaemon daemon) {
+        return switch (daemon) {
+            case RELAY -> deps.relay();
+            case DIRECT -> deps.direct();
+            case END_TO_END -> deps.endToEnd();
+        };
     }
 
     /**
@@ -437,8 +449,8 @@ public final class PathController implements AutoCloseable {
      * Continuing with the last known SAs keeps the other daemon's paths reconciled. This is safe
      * because probes still detect broken paths, and the IPsec driver reports the daemon's failure.
      */
-    private List<IkeSa> listSas(IkeDaemon daemon, @Nullable IpsecBackend backend)
-            throws IOException {
+    private List<IkeSa> listSas(IkeDaemon daemon) throws IOException {
+        var backend = backend(daemon);
         if (backend == null) {
             return List.of();
         }
@@ -502,11 +514,7 @@ public final class PathController implements AutoCloseable {
     }
 
     private void execute(PathAction action) {
-        var backend =
-                switch (action.daemon()) {
-                    case RELAY -> deps.relay();
-                    case DIRECT -> Objects.requireNonNull(deps.direct());
-                };
+        var backend = Objects.requireNonNull(backend(action.daemon()));
         LOG.atInfo()
                 .addKeyValue("connection", action.connectionName())
                 .addKeyValue("cause", action.cause())

@@ -25,6 +25,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -104,10 +105,9 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
                         context, timers, new Tick(), TICK, AdaptiveTicker.IDLE_INTERVAL);
         self = context.getSelf();
         controller = new PathController(deps, millis, task -> self.tell(new ProbeResult(task)));
-        deps.relay().onChange(this::requestReconcile);
-        if (deps.direct() != null) {
-            deps.direct().onChange(this::requestReconcile);
-        }
+        Stream.of(deps.relay(), deps.direct(), deps.endToEnd())
+                .filter(Objects::nonNull)
+                .forEach(daemon -> daemon.onChange(this::requestReconcile));
     }
 
     /**

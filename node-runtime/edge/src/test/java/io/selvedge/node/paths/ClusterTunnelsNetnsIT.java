@@ -108,6 +108,7 @@ class ClusterTunnelsNetnsIT {
                     new PathController.Dependencies(
                             ipsec,
                             null,
+                            null,
                             new PathRouteDriver(commands),
                             ledger,
                             new FlightRecorder(MonotonicClock::nowMillis),

@@ -115,6 +115,7 @@ class NatPortChangeNetnsIT {
                                     new PathController.Dependencies(
                                             relay,
                                             direct,
+                                            null,
                                             new PathRouteDriver(commands),
                                             new DriverOperationCounter(),
                                             new FlightRecorder(MonotonicClock::nowMillis),

@@ -82,6 +82,7 @@ class PathsActorTest {
                                 new PathController.Dependencies(
                                         relay,
                                         direct,
+                                        null,
                                         routes,
                                         ledger,
                                         statusRegistry.flightRecorder(),
@@ -213,6 +214,7 @@ class PathsActorTest {
                 new PathController.Dependencies(
                         relay,
                         direct,
+                        null,
                         routes,
                         new DriverOperationCounter(),
                         statusRegistry.flightRecorder(),
