@@ -48,7 +48,7 @@ public final class IkeSaAndRouteSnapshot {
         }
     }
 
-    /** Creates a snapshot without end-to-end tunnels. */
+    /** Creates a snapshot of a node without the daemon for end-to-end tunnels. */
     public IkeSaAndRouteSnapshot(
             List<IkeSa> relay, List<IkeSa> direct, Collection<? extends HostResource> routes) {
         this(Map.of(IkeDaemon.RELAY, relay, IkeDaemon.DIRECT, direct), routes);
@@ -112,6 +112,10 @@ public final class IkeSaAndRouteSnapshot {
     /** Returns the names of the peers that have an IKE SA in the relay daemon. */
     public Stream<String> relayPeers() {
         return byPeerOf(IkeDaemon.RELAY).keySet().stream();
+    }
+
+    public boolean has(IkeDaemon daemon) {
+        return sas.containsKey(daemon);
     }
 
     /** Returns the IKE SAs of one daemon. */

@@ -209,7 +209,13 @@ class IncrementalPlannerProperties {
                 plan.filter()
                         .get(
                                 CommunityCidr.of(
-                                                "line-0", CommunityCidr.Side.EDGES, Fabrics.pods(1))
+                                                "line-0",
+                                                CommunityCidr.Side.EDGES,
+                                                Objects.requireNonNull(
+                                                                view.grant(Fabrics.subject(1)))
+                                                        .payload()
+                                                        .fabricAddress()
+                                                        .asCidr())
                                         .key());
         var community = Objects.requireNonNull(view.communities().get("line-0"));
 

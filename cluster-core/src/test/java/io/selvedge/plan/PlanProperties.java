@@ -112,6 +112,7 @@ class PlanProperties {
         assertThat(there.kind()).isEqualTo(back.kind());
         assertThat(there.via()).isEqualTo(back.via());
         assertThat(there.connection() == null).isEqualTo(back.connection() == null);
+        assertMirrored(there.alternates().endToEnd(), back.alternates().endToEnd());
         var forth = there.connection();
         var mirror = back.connection();
         if (forth != null && mirror != null) {
@@ -140,9 +141,21 @@ class PlanProperties {
                     assertThat(
                                     Fabrics.allows(
                                             Fabrics.plan(0, view),
+                                            Fabrics.fabricAddress(a).asCidr(),
+                                            Fabrics.fabricAddress(b).asCidr()))
+                            .as("the relay")
+                            .isEqualTo(shareCommunity);
+                    assertThat(
+                                    Fabrics.allows(
+                                            Fabrics.plan(0, view),
                                             Fabrics.pods(a),
                                             Fabrics.pods(b)))
-                            .as("the relay")
+                            .isFalse();
+                    assertThat(
+                                    plan.filter()
+                                            .containsKey(
+                                                    new FilterResource.EndToEndCidr(Fabrics.pods(b))
+                                                            .key()))
                             .isEqualTo(shareCommunity);
                 }
             }

@@ -36,7 +36,7 @@ final class PathClassifier {
         var state = type != PathType.NONE ? State.UP : initiated ? State.CONNECTING : State.DOWN;
         var endToEnd = peer.alternates().endToEnd();
         var encrypting =
-                type == PathType.RELAY && endToEnd != null
+                type == PathType.RELAY && endToEnd != null && observed.has(endToEnd.daemon())
                         ? PeerIkeSas.with(endToEnd, observed).current()
                         : established;
         var details =

@@ -259,7 +259,7 @@ public final class PathSelector {
             Map<String, PlannedResource<IpResource>> routes,
             List<PathAction> actions) {
         var tunnel = peer.alternates().endToEnd();
-        if (tunnel == null) {
+        if (tunnel == null || !observed.has(tunnel.daemon())) {
             return;
         }
         var other = healthyPeers.contains(peer.name()) ? peer : byEdge.get(peer.name());

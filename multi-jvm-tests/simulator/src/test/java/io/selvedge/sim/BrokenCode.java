@@ -165,6 +165,17 @@ final class BrokenCode {
                 };
     }
 
+    static BugInjectionHooks thatRelaysWithoutEndToEndTunnels() {
+        return (WrongPlan)
+                plan -> {
+                    var filter = new TreeMap<>(plan.filter());
+                    filter.values()
+                            .removeIf(
+                                    each -> each.resource() instanceof FilterResource.EndToEndCidr);
+                    return withFilter(plan, filter);
+                };
+    }
+
     static BugInjectionHooks thatInstallsNoFilter() {
         return (WrongPlan) plan -> withFilter(plan, new TreeMap<>());
     }

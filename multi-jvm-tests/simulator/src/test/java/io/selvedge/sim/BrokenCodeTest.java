@@ -52,6 +52,10 @@ class BrokenCodeTest {
                 of("fail closed", BrokenCode.thatOmitsUnreachableRoutes(), smallScenario()),
                 of("fail closed", BrokenCode.thatInstallsNoFilter(), smallScenario()),
                 of(
+                        "relays cannot read pod traffic",
+                        BrokenCode.thatRelaysWithoutEndToEndTunnels(),
+                        smallScenario()),
+                of(
                         "record versions never decrease",
                         BrokenCode.thatStoresNothing(),
                         smallScenario(
@@ -146,7 +150,7 @@ class BrokenCodeTest {
      */
     private static ScenarioEvent[] addressChanges() {
         var events = new ArrayList<ScenarioEvent>();
-        for (int i = 0; i < 10; i++) {
+        for (int i = 0; i < 25; i++) {
             events.add(new ScenarioEvent.AddressChanged(6_000 + 500L * i, 1 + i % 3));
         }
         return events.toArray(ScenarioEvent[]::new);

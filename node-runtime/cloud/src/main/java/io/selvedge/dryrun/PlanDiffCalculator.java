@@ -103,6 +103,12 @@ final class PlanDiffCalculator {
         compare("cni", oldPlan, newPlan, Plan::cni, changes);
         compare("ike", oldPlan, newPlan, Plan::relay, changes);
         compare("ike", oldPlan, newPlan, Plan::direct, changes);
+        compare(
+                "ike",
+                oldPlan,
+                newPlan,
+                plan -> PersistentSortedMap.copyOf(plan.endToEnd()),
+                changes);
         compare("route", oldPlan, newPlan, PlanDiffCalculator::routes, changes);
         if (!changes.isEmpty()) {
             resources.put(grant.name(), changes);

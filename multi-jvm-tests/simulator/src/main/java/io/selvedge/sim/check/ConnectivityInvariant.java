@@ -57,7 +57,9 @@ final class ConnectivityInvariant {
         var verdict = world.packetTracer().send(from, packet);
         if (verdict instanceof PacketVerdict.Delivered) {
             reached[from][to] = true;
-        } else if (reached[from][to] && !isHandshakePending(from, verdict, packet)) {
+        } else if (reached[from][to]
+                && !isHandshakePending(from, verdict, packet)
+                && !isFirstStart(to, verdict)) {
             throw new InvariantViolation(
                     "connectivity is never interrupted without a fault",
                     ("pods of node %d no longer reach pods of node %d, although no"
@@ -76,6 +78,24 @@ final class ConnectivityInvariant {
                                 packet,
                                 world.timeline().now(),
                                 links.delayMillis() + links.jitterMillis());
+    }
+
+    /**
+     * Returns whether one of several connectors has dropped a packet because it has never learned
+     * which connectors a new node uses.
+     */
+    private boolean isFirstStart(int to, PacketVerdict verdict) {
+        if (!(verdict instanceof PacketVerdict.Dropped(var at, _))
+                || !world.scenario().isConnector(at)
+                || world.scenario().isConnector(to)) {
+            return false;
+        }
+        var replica = world.nodes().get(at).replica();
+        var settings = replica == null ? null : replica.view().settings();
+        return replica != null
+                && settings != null
+                && settings.payload().hasStandby()
+                && replica.view().connectorsOf(world.nodes().get(to).subject()).isEmpty();
     }
 
     private boolean leftRecently(int node) {

@@ -64,7 +64,9 @@ final class PacketInvariants {
                 && sender.tables()
                         .pairs()
                         .contains(new AllowedCidrPair(pods.get(from), pods.get(to)))
-                && !sender.hasFalseSuccess()
+                // The real filter changes in one transaction.
+                && !sender.filter().isPartlyApplied()
+                && permission.allows(from, new AllowedCidrPair(pods.get(from), pods.get(to)))
                 && world.packetTracer().revealsToConnector(from, packet(from, to))) {
             throw new InvariantViolation(
                     "relays cannot read pod traffic",

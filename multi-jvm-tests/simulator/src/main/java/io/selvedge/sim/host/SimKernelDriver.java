@@ -21,6 +21,7 @@ public final class SimKernelDriver<R extends HostResource> implements Driver<R> 
     private final InjectedFaults faults;
     private final TreeMap<String, R> installed = new TreeMap<>();
     private long changes;
+    private boolean partial;
 
     public SimKernelDriver(String name, InjectedFaults faults) {
         this.name = name;
@@ -46,6 +47,11 @@ public final class SimKernelDriver<R extends HostResource> implements Driver<R> 
         return changes;
     }
 
+    /** Returns whether the last change was interrupted. */
+    public boolean isPartlyApplied() {
+        return partial;
+    }
+
     /** Removes all installed resources, as happens when the host is powered off. */
     public void clear() {
         installed.clear();
@@ -61,6 +67,7 @@ public final class SimKernelDriver<R extends HostResource> implements Driver<R> 
     @Override
     public void apply(HostResourceDiff<R> diff) throws IOException {
         int remaining = faults.startChange(diff.size());
+        partial = true;
         for (var planned : diff.add()) {
             if (remaining-- <= 0) {
                 break;
@@ -76,6 +83,7 @@ public final class SimKernelDriver<R extends HostResource> implements Driver<R> 
             changes++;
             installed.remove(removed.key());
         }
+        partial = !isApplied(diff);
         faults.finishChange(diff.size(), () -> isApplied(diff));
     }
 

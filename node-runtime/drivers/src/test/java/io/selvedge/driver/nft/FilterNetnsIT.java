@@ -206,6 +206,19 @@ class FilterNetnsIT {
     }
 
     @Test
+    void passesNoPacketOfAnEdgePodThroughTheConnector() throws IOException {
+        var plan = defaultResources();
+        plan.add(new FilterResource.EndToEndCidr(Cidr.parse("10.244.2.0/24")));
+        applyPlan(plan);
+
+        assertNoReply(pod, "10.244.2.10");
+        assertThat(dropped("spoof_dropped")).as("replies to a request that has leaked").isZero();
+        assertNoReply(peer, "-I 10.244.2.10 10.244.1.10");
+        assertThat(dropped("spoof_dropped")).isEqualTo(1);
+        assertThat(connects(node, "udp", "100.71.0.12", 4520)).isTrue();
+    }
+
+    @Test
     void localPodsReachNodeOnlyWithinPodCidr() throws IOException {
         assertThat(pings(pod, "10.244.1.1")).isTrue();
         assertThat(pings(node, "10.244.1.10")).isTrue();

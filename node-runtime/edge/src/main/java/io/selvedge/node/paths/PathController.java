@@ -431,7 +431,10 @@ public final class PathController implements AutoCloseable {
         routes = installed;
         var sas = new EnumMap<IkeDaemon, List<IkeSa>>(IkeDaemon.class);
         for (var daemon : IkeDaemon.values()) {
-            sas.put(daemon, listSas(daemon));
+            var backend = backend(daemon);
+            if (backend != null) {
+                sas.put(daemon, listSas(daemon, backend));
+            }
         }
         return new IkeSaAndRouteSnapshot(sas, installed);
     }
@@ -449,11 +452,7 @@ public final class PathController implements AutoCloseable {
      * Continuing with the last known SAs keeps the other daemon's paths reconciled. This is safe
      * because probes still detect broken paths, and the IPsec driver reports the daemon's failure.
      */
-    private List<IkeSa> listSas(IkeDaemon daemon) throws IOException {
-        var backend = backend(daemon);
-        if (backend == null) {
-            return List.of();
-        }
+    private List<IkeSa> listSas(IkeDaemon daemon, IpsecBackend backend) throws IOException {
         try {
             var answer = backend.listSas();
             var listings = debouncers.computeIfAbsent(daemon, _ -> new SaListDebouncer());
