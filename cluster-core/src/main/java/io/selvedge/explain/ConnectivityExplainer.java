@@ -339,7 +339,13 @@ public final class ConnectivityExplainer {
         var records = nextHop.reason().records();
         var fault =
                 context.faults()
-                        .get(nextHop.daemon() == IkeDaemon.RELAY ? "ipsec" : "ipsec-direct");
+                        .getOrDefault(
+                                endToEnd() == null ? "" : "ipsec-end-to-end",
+                                context.faults()
+                                        .get(
+                                                nextHop.daemon() == IkeDaemon.RELAY
+                                                        ? "ipsec"
+                                                        : "ipsec-direct"));
         if (path != null && path.state() == PeerPath.State.UP) {
             var description =
                     "IKE SA %s with %s".formatted(commaSeparated(path.ikeIds()), nextHop.name());
@@ -377,6 +383,12 @@ public final class ConnectivityExplainer {
                 .orElse(relayed && connector != null ? connector : planned);
     }
 
+    /** Returns the end-to-end tunnel that the traffic uses, or null. */
+    private @Nullable PeerPlan endToEnd() {
+        var planned = Objects.requireNonNull(peer);
+        return nextHop().equals(planned) ? null : planned.alternates().endToEnd();
+    }
+
     private static String commaSeparated(Collection<?> all) {
         return all.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
@@ -395,7 +407,7 @@ public final class ConnectivityExplainer {
                 path == null || path.ikeIds().isEmpty()
                         ? null
                         : IkeSa.workerOf(path.ikeIds().getLast());
-        return nextHop.routes().stream()
+        return Objects.requireNonNullElse(endToEnd(), nextHop).routes().stream()
                 .map(route -> worker == null ? route : route.withDevice(worker.device()))
                 .filter(route ->
                         there.payload().podCidrs().stream().anyMatch(route.to()::contains)

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The path that packets to a peer currently take.
  *
- * @param ikeIds the ids of the IKE SAs with the peer itself, even while traffic uses the relay
+ * @param ikeIds the ids of the IKE SAs with the peer itself, even while traffic uses the relay;
+ *     without a direct tunnel, those of the end-to-end tunnel
  */
 public record PeerPath(
         String peer,
@@ -30,11 +31,18 @@ public record PeerPath(
      * @param standby for a connector, whether another connector currently handles the relayed
      *     traffic
      * @param tcp whether the tunnel uses TCP encapsulation
-     * @param postQuantum whether this node has IKE SAs with the peer itself, all with ML-KEM
+     * @param postQuantum whether the direct tunnel, or the end-to-end tunnel of a relayed path, has
+     *     ML-KEM
+     * @param endToEndBlocked whether the direct path works, but no end-to-end tunnel can be
+     *     established
      */
     public record Details(
-            @Nullable String relay, boolean standby, boolean tcp, boolean postQuantum) {
-        public static final Details NONE = new Details(null, false, false, false);
+            @Nullable String relay,
+            boolean standby,
+            boolean tcp,
+            boolean postQuantum,
+            boolean endToEndBlocked) {
+        public static final Details NONE = new Details(null, false, false, false, false);
     }
 
     public PeerPath withSince(long millis) {

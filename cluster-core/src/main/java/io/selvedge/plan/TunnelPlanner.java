@@ -280,8 +280,10 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
                         List.of(address),
                         HostNetworkSettings.END_TO_END_PORT,
                         here.node().compareTo(there.node()) < 0);
+        // Connectors forward for each other routinely if there are many, and cannot fragment IPv6.
         int outerMtu =
-                settings.payload().hasStandby() && address.isV6()
+                settings.payload().connectors().size()
+                                > (address.isV6() ? 1 : ConnectorRanker.PER_EDGE)
                         ? HostNetworkSettings.OVERLAY_MTU
                         : HostNetworkSettings.TUNNEL_MTU;
         return peer(

@@ -40,6 +40,7 @@ public final class EndToEndSaManager {
     private long packetsOut;
 
     private long unansweredSince = NEVER;
+    private long missingSince = NEVER;
 
     /**
      * The path to the peer's fabric address. A change is a reason to try again at once.
@@ -48,6 +49,13 @@ public final class EndToEndSaManager {
      * @param responsive whether that node responds
      */
     public record Path(@Nullable String via, boolean responsive) {}
+
+    /**
+     * Returns whether the tunnel is still missing after a minute in which the direct path worked.
+     */
+    public boolean isBlocked(long now) {
+        return missingSince <= now - 60_000;
+    }
 
     /** Adds the action that the tunnel needs now, if any. */
     public void step(
@@ -85,12 +93,17 @@ public final class EndToEndSaManager {
             attempt = null;
         }
         path = current;
+        missingSince =
+                newest == null && tunnel.name().equals(current.via())
+                        ? Math.min(missingSince, now)
+                        : NEVER;
         if (needed
                 && current.via() != null
                 && RetryState.isDue(attempt, now)
                 && sas.stream().noneMatch(sa -> sa.initiator() && IkeSaQueries.isConnecting(sa))) {
             attempt =
-                    RetryState.after(attempt, now, SaReconciler.RETRY_MIN_MILLIS, RETRY_MAX_MILLIS);
+                    RetryState.afterWithSlowGrowth(
+                            attempt, now, SaReconciler.RETRY_MIN_MILLIS, RETRY_MAX_MILLIS);
             actions.add(
                     newest == null
                             ? new PathAction.Initiate(

@@ -25,6 +25,7 @@ final class PathClassifier {
             PeerPlan peer,
             IkeSaAndRouteSnapshot observed,
             boolean directHealthy,
+            boolean endToEndBlocked,
             @Nullable PeerPlan relay,
             long now) {
         var connection = peer.connection();
@@ -46,13 +47,15 @@ final class PathClassifier {
                                 && relay != null
                                 && !relay.peer().equals(peer.peer()),
                         usesTcp(type == PathType.RELAY && relay != null ? relay : peer, observed),
-                        !encrypting.isEmpty() && encrypting.stream().allMatch(IkeSa::postQuantum));
+                        !encrypting.isEmpty() && encrypting.stream().allMatch(IkeSa::postQuantum),
+                        endToEndBlocked);
+        var sas = established.isEmpty() ? encrypting : established;
         return new PeerPath(
                 peer.name(),
                 state,
                 type,
-                established.stream().map(IkeSa::id).toList(),
-                established.stream().flatMap(a -> a.children().stream()).map(c -> c.id()).toList(),
+                sas.stream().map(IkeSa::id).toList(),
+                sas.stream().flatMap(a -> a.children().stream()).map(c -> c.id()).toList(),
                 now,
                 details);
     }

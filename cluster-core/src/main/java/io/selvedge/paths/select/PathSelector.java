@@ -558,9 +558,15 @@ public final class PathSelector {
             addresses.add(peer.address());
             var relay =
                     byEdge.containsKey(peer.name()) ? byEdge.get(peer.name()) : relays.connector();
+            var tunnel = endToEnd.get(peer.name());
             var next =
                     PathClassifier.of(
-                            peer, observed, healthyPeers.contains(peer.name()), relay, now);
+                            peer,
+                            observed,
+                            healthyPeers.contains(peer.name()),
+                            tunnel != null && tunnel.isBlocked(now),
+                            relay,
+                            now);
             var known = paths.get(peer.name());
             paths.put(
                     peer.name(),

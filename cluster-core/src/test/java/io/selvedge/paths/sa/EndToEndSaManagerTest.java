@@ -43,11 +43,13 @@ class EndToEndSaManagerTest {
     @Test
     void callsAnOfflinePeerRarelyButAtOnceWhenThePathChanges() {
         assertThat(run(10, new Path(null, false), _ -> List.of())).isEmpty();
-        assertThat(run(10, RELAYED, _ -> List.of()))
-                .containsExactly("10 Initiate", "11 Initiate", "13 Initiate", "17 Initiate");
-        run(980, RELAYED, _ -> List.of());
+        assertThat(run(4, RELAYED, _ -> List.of()))
+                .containsExactly("10 Initiate", "11 Initiate", "13 Initiate");
+        run(3_986, RELAYED, _ -> List.of());
         assertThat(run(3_000, RELAYED, _ -> List.of())).hasSize(10);
-        assertThat(run(1, direct, _ -> List.of())).containsExactly("4000 Initiate");
+        assertThat(run(1, direct, _ -> List.of())).containsExactly("7000 Initiate");
+        assertThat(manager.isBlocked(7_059_000)).isFalse();
+        assertThat(manager.isBlocked(7_060_000)).isTrue();
     }
 
     @Test

@@ -119,7 +119,13 @@ class ConnectorScaleOutIT {
         for (var address : fabric.lab().podAddresses(to + "-a")) {
             // IPv6 packets are never fragmented on the way, so they depend on path MTU discovery.
             var options =
-                    address.contains(":") ? List.of("-Mwant", "-s1352") : List.of("-Mdo", from.startsWith("edge") && to.startsWith("edge") ? "-s1310" : "-s1372");
+                    address.contains(":")
+                            ? List.of("-Mwant", "-s1352")
+                            : List.of(
+                                    "-Mdo",
+                                    from.startsWith("edge") && to.startsWith("edge")
+                                            ? "-s1254"
+                                            : "-s1372");
             var pod = fabric.lab().netns(from + "-a");
             assertThat(
                             Await.until(

@@ -172,8 +172,31 @@ class EndToEndIT {
             LabUnderTest.awaitAnswered(List.of(pinger), Duration.ofSeconds(10));
             fabric.logMeasurement("killed daemon: " + LabUnderTest.stop(pinger));
         }
-        lab.faultInjector().powerOff(edge); lab.faultInjector().powerOn(edge, false);
+        lab.faultInjector().powerOff(edge);
+        lab.faultInjector().powerOn(edge, false);
         assertUnreadable();
+    }
+
+    @Test
+    void warnsOfABlockedTunnelWhileThePathIsDirect() throws IOException {
+        lab.netns("edge3")
+                .nft(
+                        "table inet strict { chain in { type filter hook input priority 0; udp dport 4520 drop; }; }");
+        try {
+            fabric.daemon("edge3", "e2e").destroyForcibly();
+            until(
+                    "edge3 warns",
+                    () ->
+                            String.valueOf(fabric.status("edge3").tunnel("edge1"))
+                                    .contains("cannot fall back"));
+        } finally {
+            lab.netns("edge3").nft("delete table inet strict");
+        }
+        until(
+                "the warning ends",
+                () ->
+                        !String.valueOf(fabric.status("edge3").tunnel("edge1"))
+                                .contains("cannot fall back"));
     }
 
     @Test

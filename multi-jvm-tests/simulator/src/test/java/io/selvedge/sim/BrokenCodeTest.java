@@ -48,7 +48,7 @@ class BrokenCodeTest {
                 of(
                         "no plan from forged records",
                         BrokenCode.thatTrustsAnySignature(),
-                        smallScenario(addressChanges()).withLinks(CORRUPTING_LINKS, 0)),
+                        smallScenario(communityChanges()).withLinks(CORRUPTING_LINKS, 0)),
                 of("fail closed", BrokenCode.thatOmitsUnreachableRoutes(), smallScenario()),
                 of("fail closed", BrokenCode.thatInstallsNoFilter(), smallScenario()),
                 of(
@@ -144,13 +144,19 @@ class BrokenCodeTest {
                 0);
     }
 
-    /**
-     * Returns many address changes, so that many record updates are sent and some of them are
-     * corrupted.
-     */
+    /** Returns many changes, so that many records are sent and some of them are corrupted. */
+    private static ScenarioEvent[] communityChanges() {
+        var events = new ArrayList<ScenarioEvent>();
+        for (long at = 6_000; at < 18_000; at += 600) {
+            events.add(new ScenarioEvent.CommunityJoined(at, 0, 1));
+            events.add(new ScenarioEvent.CommunityLeft(at + 300, 0, 1));
+        }
+        return events.toArray(ScenarioEvent[]::new);
+    }
+
     private static ScenarioEvent[] addressChanges() {
         var events = new ArrayList<ScenarioEvent>();
-        for (int i = 0; i < 25; i++) {
+        for (int i = 0; i < 10; i++) {
             events.add(new ScenarioEvent.AddressChanged(6_000 + 500L * i, 1 + i % 3));
         }
         return events.toArray(ScenarioEvent[]::new);

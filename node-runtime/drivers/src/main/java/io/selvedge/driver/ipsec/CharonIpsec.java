@@ -174,6 +174,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
         for (var each : diff.add()) {
             if (loaded + add.size() >= MAX_PRELOADED
                     && each.resource() instanceof IpsecResource.Connection connection
+                    && connection.remoteAddresses().isEmpty()
                     && !connection.initiator()
                     && !connection.isToRemoteCluster()
                     && !replaced.contains(connection.remoteId())) {

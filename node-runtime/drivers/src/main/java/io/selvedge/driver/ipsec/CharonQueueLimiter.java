@@ -7,6 +7,7 @@ import io.selvedge.driver.netlink.Libc;
 import io.selvedge.driver.nft.NftTable;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.Nftables;
+import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,7 +83,12 @@ public final class CharonQueueLimiter {
 
     /** Also limits the bytes, because one packet with segmentation offload has many datagrams. */
     private static NftTable table(long perSecond) {
-        var limits = new ArrayList<String>();
+        // The IKE messages of end-to-end tunnels are exempt.
+        var limits =
+                new ArrayList<>(
+                        List.of(
+                                "udp dport %d @th,64,32 0 accept"
+                                        .formatted(HostNetworkSettings.END_TO_END_PORT)));
         for (var rate :
                 List.of(perSecond + "/second burst 200 packets", perSecond + " kbytes/second")) {
             for (var family : List.of("ip", "ip6")) {

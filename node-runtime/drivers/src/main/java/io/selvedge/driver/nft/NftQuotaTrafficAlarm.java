@@ -57,6 +57,13 @@ public enum NftQuotaTrafficAlarm {
      */
     public static final int AGENT_PROBE_BYTES = 5;
 
+    /** Recognizes the health probes in end-to-end tunnels by their size, for IPv4 and IPv6. */
+    private static final String END_TO_END_PROBES =
+            "udp dport %d udp length { 128, 148 }".formatted(HostNetworkSettings.END_TO_END_PORT);
+
+    private static final String END_TO_END_IKE =
+            "udp dport %d @th,64,32 0".formatted(HostNetworkSettings.END_TO_END_PORT);
+
     private static final Logger LOG = LoggerFactory.getLogger(NftQuotaTrafficAlarm.class);
 
     /**
@@ -126,6 +133,8 @@ public enum NftQuotaTrafficAlarm {
                 Stream.of(
                         "icmp type echo-request iifname %1$s oifname %1$s",
                         "icmpv6 type echo-request iifname %1$s oifname %1$s",
+                        END_TO_END_PROBES + " iifname %1$s oifname %1$s",
+                        END_TO_END_IKE + " iifname %1$s oifname %1$s",
                         "icmp type echo-request ip length 33 oifname %s",
                         "icmpv6 type echo-request ip6 length 13 oifname %s",
                         "icmp type echo-reply ip length 33 iifname %s ct state established",
@@ -147,6 +156,8 @@ public enum NftQuotaTrafficAlarm {
                                 .toList())
                 .chain(
                         "unrelayed_postrouting",
+                        "udp dport %d delete @pending_pingsN { IP saddr . IP daddr }"
+                                .formatted(HostNetworkSettings.END_TO_END_PORT),
                         "icmp type { echo-request, echo-reply } delete @pending_pings4 { ip saddr . ip daddr }",
                         "icmpv6 type { echo-request, echo-reply } delete @pending_pings6 { ip6 saddr . ip6 daddr }");
     }

@@ -225,7 +225,10 @@ public final class NodeStatisticsExchange {
     static long tunnelBytes(String devices) {
         return devices.lines()
                 .map(line -> line.strip().split("[: ]+", -1))
-                .filter(fields -> fields[0].matches("ipsec\\d+"))
+                // Only a connector with workers has ipsec8. On an edge, the packets of ipsec2 pass
+                // another device too.
+                .filter(fields ->
+                        fields[0].matches(devices.contains("ipsec8:") ? "ipsec\\d+" : "ipsec[01]"))
                 .mapToLong(fields -> Long.parseLong(fields[1]) + Long.parseLong(fields[9]))
                 .sum();
     }

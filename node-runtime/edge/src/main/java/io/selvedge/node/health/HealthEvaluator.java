@@ -204,6 +204,14 @@ record HealthEvaluator(
      */
     private @Nullable Fault nonFatalFault(
             PeerPlan peer, @Nullable PeerPath path, ProbeTarget probeTarget) {
+        if (path != null && path.details().endToEndBlocked()) {
+            return new Fault(
+                    FailureStage.FIREWALL,
+                    Problem.error(
+                            "no end-to-end tunnel is established, so the traffic cannot fall back to a relay",
+                            PathDiagnoser.ALLOW_END_TO_END),
+                    false);
+        }
         if (path == null
                 || path.type() != PeerPath.PathType.RELAY
                 || peer.connection() == null

@@ -60,6 +60,10 @@ final class PathDiagnoser {
 
     static final String RELAYED = "the planned direct path is not established";
 
+    static final String ALLOW_END_TO_END =
+            "allow UDP port %d on the interfaces ipsec* in the firewalls of both hosts"
+                    .formatted(HostNetworkSettings.END_TO_END_PORT);
+
     private static final String NO_REPLY = "packets leave through the tunnel but no reply arrives";
     private static final String ASK_PEER = "run selvedge doctor on a cloud node or on the peer";
 
@@ -332,8 +336,7 @@ final class PathDiagnoser {
                 return new Fault(
                         FailureStage.REMOTE,
                         "the peer does not respond through the relay, so no end-to-end tunnel is established",
-                        "check that the peer is running, and that both hosts accept UDP port %d from the interfaces ipsec*"
-                                .formatted(HostNetworkSettings.END_TO_END_PORT));
+                        "check that the peer is running, and " + ALLOW_END_TO_END);
             }
             if (!out.left() || out.dropped() != null) {
                 return localFault(

@@ -252,7 +252,7 @@ class NodeMetricsTest {
                             i == 0 ? List.of() : List.of(1L),
                             List.of(),
                             0,
-                            new PeerPath.Details(null, false, false, i == 1)));
+                            new PeerPath.Details(null, false, false, i == 1, false)));
             healths.put(
                     peer,
                     new PeerHealth(peer, health, 1, null, new PathQuality(640, 900, 0.02, 0)));
