@@ -134,7 +134,7 @@ class ConnectivityExplainerTest {
         assertThat(check(explanation, Requirement.PATH).message())
                 .contains("relayed through node0");
         assertThat(check(explanation, Requirement.IKE).message()).endsWith("with node0");
-        assertThat(check(explanation, Requirement.ROUTE).message()).contains("dev ipsec0");
+        assertThat(check(explanation, Requirement.ROUTE).message()).contains("10.244.2.0/24 dev ipsec2");
     }
 
     @Test

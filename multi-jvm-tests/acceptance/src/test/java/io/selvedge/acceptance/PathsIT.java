@@ -74,7 +74,7 @@ class PathsIT {
     private static final Duration NAT_MAPPING_EXPIRY = Duration.ofSeconds(35);
 
     /**
-     * What {@link #ping} returns for a direct path: the device to the pod, and no hop between the
+     * The result of {@link #ping} for a direct path: the device to the pod, and no hop between the
      * nodes.
      */
     private static final String DIRECT = "dev ipsec1 ttl=64";
