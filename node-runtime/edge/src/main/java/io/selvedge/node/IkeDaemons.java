@@ -88,7 +88,11 @@ record IkeDaemons(
     }
 
     void watch(KernelMonitor kernel) {
-        var all = new ArrayList<>(direct == null ? workers.values() : List.of(direct.daemon()));
+        var all =
+                new ArrayList<>(
+                        direct == null || endToEnd == null
+                                ? workers.values()
+                                : List.of(direct.daemon(), endToEnd.daemon()));
         all.add(relay);
         for (var daemon : all) {
             kernel.onRouteLoss(daemon.routing().table(), daemon.routing()::requestCheck);
