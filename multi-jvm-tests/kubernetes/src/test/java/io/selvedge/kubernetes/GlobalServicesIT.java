@@ -122,7 +122,7 @@ class GlobalServicesIT {
         kubectl("create", "namespace", "shop");
         reconcileUntil(() ->
                 assertThat(kubectl("get", "gsvc", "-n", "shop"))
-                        .containsPattern("till +ClusterIP +True +Managed +True +False"));
+                        .containsPattern("till +ClusterIP +True +Managed +True +True +False"));
         var address = get("service/" + NEAREST, "{.spec.clusterIP}");
         assertThat(address).startsWith("10.96.");
 
