@@ -453,6 +453,7 @@ class DryRunTest {
         keys.addAll(plan.cni().keySet());
         keys.addAll(plan.relay().keySet());
         keys.addAll(plan.direct().keySet());
+        keys.addAll(plan.endToEnd().keySet());
         plan.peers()
                 .values()
                 .forEach(peer -> peer.routes().forEach(route -> keys.add(route.key())));
