@@ -134,7 +134,8 @@ class ConnectivityExplainerTest {
         assertThat(check(explanation, Requirement.PATH).message())
                 .contains("relayed through node0");
         assertThat(check(explanation, Requirement.IKE).message()).endsWith("with node0");
-        assertThat(check(explanation, Requirement.ROUTE).message()).contains("10.244.2.0/24 dev ipsec2");
+        assertThat(check(explanation, Requirement.ROUTE).message())
+                .contains("10.244.2.0/24 dev ipsec2");
     }
 
     @Test
