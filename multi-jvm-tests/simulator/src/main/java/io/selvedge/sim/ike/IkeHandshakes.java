@@ -71,13 +71,12 @@ final class IkeHandshakes {
         // A connection can have a primary CHILD_SA and a transit CHILD_SA, for traffic forwarded
         // between connectors. Choose the one whose traffic selectors fit the proposal best.
         var transit = connection.transit();
+        var primary = Cidr.intersection(connection.localSelectors(), request.responderSelectors());
         boolean useTransit =
                 transit != null
+                        && Cidr.intersection(transit.local(), primary).equals(primary)
                         && !Cidr.intersection(transit.local(), request.responderSelectors())
-                                .equals(
-                                        Cidr.intersection(
-                                                connection.localSelectors(),
-                                                request.responderSelectors()));
+                                .equals(primary);
         daemon.establish(
                 sa,
                 request.initiatorSpi(),
