@@ -598,7 +598,7 @@ class ManifestsCommandsTest {
                 .isZero();
         assertThat(out).hasToString("plant-b");
         assertThat(run("get", "nodes", "--no-headers", "-l", "!selvedge.io/site")).isZero();
-        assertThat(out.toString()).startsWith("edge4 ").hasLineCount(1);
+        assertThat(out.toString()).startsWith("edge4 ").contains(" <none> ").hasLineCount(1);
         assertThat(run("get", "tunnels", "-l", "selvedge.io/site=plant-a", "-o", "name")).isZero();
         assertThat(out.toString()).contains("tunnel/edge1:edge2");
         assertThat(run("get", "tunnels", "-l", "selvedge.io/site=none", "-o", "name")).isZero();

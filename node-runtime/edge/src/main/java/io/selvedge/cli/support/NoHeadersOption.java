@@ -19,8 +19,8 @@ public final class NoHeadersOption {
         return noHeaders ? table.toRows() : table.toString();
     }
 
-    /** Formats a table like {@link TextTable#toCompactString}. */
+    /** Like {@link TextTable#toCompactString}, but keeps empty columns for scripts. */
     public String formatCompact(TextTable table) {
-        return noHeaders ? table.compact().toRows() : table.toCompactString();
+        return noHeaders ? table.toRows() : table.toCompactString();
     }
 }

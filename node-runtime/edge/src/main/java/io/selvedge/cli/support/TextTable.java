@@ -62,11 +62,9 @@ public final class TextTable {
      * the table has no rows.
      */
     public String toCompactString() {
-        return rows.size() == 1 ? "" : compact().toString();
-    }
-
-    TextTable compact() {
-        return select(column -> rows.stream().skip(1).anyMatch(row -> !row.get(column).isEmpty()));
+        var table =
+                select(column -> rows.stream().skip(1).anyMatch(row -> !row.get(column).isEmpty()));
+        return rows.size() == 1 ? "" : table.toString();
     }
 
     /** Formats the table for scripts: without a header, with one line per row and no empty cell. */
