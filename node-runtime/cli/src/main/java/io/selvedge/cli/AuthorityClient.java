@@ -58,6 +58,11 @@ final class AuthorityClient implements FabricQueryClient {
         this.node = node;
     }
 
+    /** Returns the client for the node on this host, or empty if another node is queried. */
+    Optional<NodeSocketClient> localNode() {
+        return api == null && !lab.isGiven() ? node.path().map(_ -> node) : Optional.empty();
+    }
+
     @Override
     public Map<?, ?> get(RequestUri uri) throws IOException {
         if (api != null && enrollmentDir != null) {

@@ -3,9 +3,11 @@
 package io.selvedge.cli;
 
 import io.selvedge.actors.audit.FabricTopology;
+import io.selvedge.cli.node.LocalStatusCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
+import io.selvedge.cli.support.HealthWaitOptions;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
@@ -67,6 +69,14 @@ abstract class PointInTimeQueryCommand<R extends Record> implements Callable<Int
     /** Returns the API for querying live node health, or empty if a past time is shown. */
     final Optional<FabricQueryClient> liveApi() {
         return at == null ? Optional.of(authority) : Optional.empty();
+    }
+
+    /** Returns the command that shows only the node on this host, if the options allow that. */
+    final Optional<LocalStatusCommand> localStatus(HealthWaitOptions healthWait) {
+        return authority
+                .localNode()
+                .filter(_ -> at == null)
+                .map(node -> new LocalStatusCommand(spec, node, output, watch, healthWait));
     }
 
     /** Returns whether the text is in a graphics format, whose lines must not be wrapped. */

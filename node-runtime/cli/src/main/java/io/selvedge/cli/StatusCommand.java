@@ -5,6 +5,7 @@ package io.selvedge.cli;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.FabricTopology;
 import io.selvedge.api.StatusReply;
+import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
@@ -80,12 +81,19 @@ final class StatusCommand extends PointInTimeQueryCommand<StatusReply> {
         if (healthWait.isSet() && liveApi().isEmpty()) {
             throw new CommandException(ExitCode.USAGE, "--wait cannot be combined with --at");
         }
-        var timeout = healthWait.await(this::firstError);
-        int code = super.call();
-        if (timeout != null) {
-            throw timeout;
+        try {
+            var timeout = healthWait.await(this::firstError);
+            int code = super.call();
+            if (timeout != null) {
+                throw timeout;
+            }
+            return code;
+        } catch (CommandException failed) {
+            if (!String.valueOf(failed.getMessage()).endsWith(NodeSocketClient.NO_AUTHORITY)) {
+                throw failed;
+            }
+            return localStatus(healthWait).orElseThrow(() -> failed).call();
         }
-        return code;
     }
 
     private String firstError() throws IOException {

@@ -14,6 +14,10 @@ import io.selvedge.cli.node.LazySubcommands;
 import io.selvedge.cli.node.NodeMain;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.Terminal;
+import io.selvedge.driver.ipsec.EspBackend;
+import io.selvedge.node.diagnostics.NodeStatusBuilder;
+import io.selvedge.node.status.DriverOperationCounter;
+import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.socket.LineServer;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -173,6 +177,30 @@ class AuthorityCommandsTest {
     }
 
     /** After a restore, an empty table would wrongly suggest that all data is lost. */
+    @Test
+    void statusShowsTheLocalNodeIfItHasNoAuthority() throws IOException {
+        var status =
+                new NodeStatusBuilder(
+                                "edge7",
+                                new StatusRegistry(),
+                                new DriverOperationCounter(),
+                                () -> Duration.ZERO,
+                                () -> null,
+                                () -> EspBackend.AUTO,
+                                Map::of)
+                        .json();
+        var error = "{\"error\":\"this node does not run the authority\"}";
+        socket.close();
+        socket =
+                LineServer.open(
+                        directory.resolve("node.sock"),
+                        LineServer.Handler.of(line -> line.equals("status") ? status : error));
+
+        assertThat(run("status")).isZero();
+        assertThat(out.toString()).containsPattern("NODE +HEALTH.*\nedge7 ");
+        assertThat(run("status", "--at", "10m")).isEqualTo(ExitCode.REFUSED.code());
+    }
+
     @Test
     void failsInsteadOfShowingEmptyFabricWhileHistoryLoads() throws IOException {
         socket.close();

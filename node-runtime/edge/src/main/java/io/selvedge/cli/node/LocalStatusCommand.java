@@ -38,12 +38,28 @@ import picocli.CommandLine.Spec;
             "On a cloud node, the same command shows the whole fabric."
         },
         footer = {"  selvedge status", "  selvedge status -o json"})
-final class LocalStatusCommand implements Callable<Integer> {
+public final class LocalStatusCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private NodeSocketClient node = new NodeSocketClient();
     @Mixin private OutputOption output = new OutputOption();
     @Mixin private WatchOption watch = new WatchOption();
     @Mixin private HealthWaitOptions healthWait = new HealthWaitOptions();
+
+    LocalStatusCommand() {}
+
+    /** Creates the command with the options that another command has parsed. */
+    public LocalStatusCommand(
+            CommandSpec spec,
+            NodeSocketClient node,
+            OutputOption output,
+            WatchOption watch,
+            HealthWaitOptions healthWait) {
+        this.spec = spec;
+        this.node = node;
+        this.output = output;
+        this.watch = watch;
+        this.healthWait = healthWait;
+    }
 
     @Override
     public Integer call() throws IOException, InterruptedException {

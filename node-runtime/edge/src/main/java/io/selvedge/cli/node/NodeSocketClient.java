@@ -24,6 +24,9 @@ import picocli.CommandLine.Option;
  * mixin with the options that locate the socket.
  */
 public final class NodeSocketClient implements FabricQueryClient {
+    /** The error with which a node without the authority answers a query for the authority. */
+    public static final String NO_AUTHORITY = "this node does not run the authority";
+
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String SOCKET_ENV = "SELVEDGE_SOCKET";
 
