@@ -57,6 +57,8 @@ record FootprintBenchmark(Path manifests, ProgressPrinter progress) implements B
                         "memory of all processes (RSS)",
                         Unit.BYTES,
                         edge.residentBytes());
+        long pss = edge.all().stream().mapToLong(ProcessStats::proportionalBytes).sum();
+        var totalPss = measurement("totalPss", "  proportional (PSS)", Unit.BYTES, pss);
         var processes = measurement("processes", "  processes", Unit.COUNT, edge.all().size());
         var jvm = edge.jvm();
         var rss = measurement("rss", "JVM memory (RSS)", Unit.BYTES, jvm.bytes("VmRSS"));
@@ -73,6 +75,7 @@ record FootprintBenchmark(Path manifests, ProgressPrinter progress) implements B
         var jars = JarSizes.of(jvm.id());
         return List.of(
                 totalRss,
+                totalPss,
                 processes,
                 rss,
                 anonymous,

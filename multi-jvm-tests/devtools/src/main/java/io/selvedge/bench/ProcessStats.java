@@ -104,6 +104,15 @@ record ProcessStats(Path directory) {
         }
     }
 
+    /** Returns the proportional memory (PSS) in bytes, which is zero if the process has exited. */
+    long proportionalBytes() {
+        try {
+            return number("smaps_rollup", "Pss") * 1_024;
+        } catch (IOException exited) {
+            return 0;
+        }
+    }
+
     /** Returns a memory field from the process's status file, converted to bytes. */
     long bytes(String field) {
         return number(field) * 1_024;
