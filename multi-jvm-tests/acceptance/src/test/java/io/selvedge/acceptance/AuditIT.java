@@ -155,7 +155,7 @@ class AuditIT {
     void restoresBackupInNewEpochWithoutChangingTunnels() throws Exception {
         Files.delete(directory.resolve("backup.jsonl.gz"));
         assertThat(backup("export")).contains("created and verified backup");
-        var before = fabric.operations();
+        var before = fabric.settledOperations();
         restore();
         fabric.awaitStable();
         assertThat(Await.until(LONG_TIMEOUT, () -> eventTypes("beijing").contains("epoch-started")))

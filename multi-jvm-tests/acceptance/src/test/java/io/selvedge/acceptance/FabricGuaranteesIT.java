@@ -135,7 +135,7 @@ class FabricGuaranteesIT extends SharedDemoLab {
     @Order(4)
     void rejectsInvalidManifestWithoutChangingNodes() throws IOException {
         Await.sleep(Duration.ofSeconds(2));
-        var before = fabric.operations();
+        var before = fabric.settledOperations();
         int logged = fabric.log("cloud1").length();
         apply(COMMUNITIES.replace("[beijing.edge3, beijing.edge4]", "beijing.edge3"));
         var expected = List.of("communities.yaml:", "spec.members");
@@ -168,7 +168,7 @@ class FabricGuaranteesIT extends SharedDemoLab {
         assertThat(Await.until(TIMEOUT, FabricGuaranteesIT::allSeeAllUp))
                 .as("%s", fabric.membersUp())
                 .isTrue();
-        var before = fabric.operations();
+        var before = fabric.settledOperations();
         var pings = pingAllowedPairs();
         for (var node : List.of("edge1", "cloud1")) {
             long killed = System.nanoTime();
@@ -339,10 +339,7 @@ class FabricGuaranteesIT extends SharedDemoLab {
     @Test
     @Order(9)
     void performsNoOperationsWhenIdle() throws IOException, InterruptedException {
-        assertThat(Await.until(TIMEOUT, FabricGuaranteesIT::hasNoDuplicateIkeSas))
-                .as("the duplicate IKE SAs that a killed daemon left on its peers are deleted")
-                .isTrue();
-        var before = fabric.operations();
+        var before = fabric.settledOperations();
         Await.sleep(Duration.ofSeconds(20));
         assertThat(fabric.operations()).isEqualTo(before);
         for (var status : fabric.statuses()) {
@@ -364,12 +361,6 @@ class FabricGuaranteesIT extends SharedDemoLab {
         assertThat(statusCommand.process().waitFor(30, TimeUnit.SECONDS)).isTrue();
         assertThat(JsonSchemas.violations("lab-status.schema.json", statusCommand.readOutput()))
                 .isEmpty();
-    }
-
-    private static boolean hasNoDuplicateIkeSas() {
-        return fabric.statuses().stream()
-                .flatMap(status -> status.tunnels().stream())
-                .allMatch(tunnel -> tunnel.ikeIds().size() <= 1);
     }
 
     @Test

@@ -170,6 +170,32 @@ final class LabUnderTest implements AutoCloseable {
     }
 
     /**
+     * Returns {@link #operations} as soon as the duplicate IKE SAs are deleted, which remain for up
+     * to 20 s after both ends have initiated a tunnel.
+     */
+    SortedMap<String, String> settledOperations() {
+        Await.require(
+                TIMEOUT,
+                "duplicate IKE SAs remain",
+                () -> statuses().stream().noneMatch(this::hasDuplicateIkeSas));
+        return operations();
+    }
+
+    private boolean hasDuplicateIkeSas(NodeStatusReply status) {
+        var socket = lab.files().resolve("nodes/%s/data/e2e/charon.vici".formatted(status.node()));
+        var endToEnd =
+                !Files.exists(socket)
+                        ? List.<String>of()
+                        : run(status.node(), "swanctl", "--list-sas", "--uri", "unix://" + socket)
+                                .lines()
+                                .filter(line -> line.contains(", IKEv2, "))
+                                .map(line -> line.replaceFirst("-\\w+: #.*", ""))
+                                .toList();
+        return endToEnd.stream().distinct().count() < endToEnd.size()
+                || status.tunnels().stream().anyMatch(tunnel -> tunnel.ikeIds().size() > 1);
+    }
+
+    /**
      * Waits until all nodes are members of their Akka clusters, so that the cloud node can query
      * them. On an overloaded host, edges join up to two minutes after their tunnels are
      * established.

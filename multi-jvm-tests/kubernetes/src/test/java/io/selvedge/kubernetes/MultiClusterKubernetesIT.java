@@ -102,7 +102,7 @@ class MultiClusterKubernetesIT {
 
         PROGRESS.print("disconnecting the member");
         host.cut(NetworkPartition.of("shanghai", null));
-        awaitCondition(host, "Ready=false", "globalservice/web");
+        awaitCondition(host, "Healthy=false", "globalservice/web");
         assertThat(client.resolve(IMPORTED)).isEqualTo(clusterSetIp);
         var imported =
                 new ServiceConnectionTester(host.netns("client"), clusterSetIp.getFirst(), 80);
