@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Copyright the Selvedge authors
+
+#include "datapath.h"
+
+#include <netinet/in.h>
+
+#include "bytes.h"
+
+static uint8_t next_header_for(const struct ip_packet *packet) {
+    return packet->source.v6 ? IPPROTO_IPV6 : IPPROTO_IPIP;
+}
+
+static void flush_batch(struct datapath *path) {
+    if (path->batch.count > 0) {
+        path->send(&path->batch);
+        path->batch.count = path->batch.length = 0;
+    }
+}
+
+// Returns the place for a datagram in the batch, after sending a batch that it cannot join.
+static uint8_t *reserve(struct datapath *path, const struct sa_id *id, bool control,
+                        size_t length) {
+    struct batch *batch = &path->batch;
+    bool ends_with_short_datagram = batch->length < batch->count * batch->segment_size;
+    if (ends_with_short_datagram || length > batch->segment_size || batch->count == MAX_SEGMENTS ||
+        batch->length + length > BATCH_MAX_LENGTH || batch->control != control ||
+        !endpoint_equals(&batch->local, &id->local) ||
+        !endpoint_equals(&batch->remote, &id->remote)) {
+        flush_batch(path);
+    }
+    if (batch->count == 0) {
+        batch->local = id->local;
+        batch->remote = id->remote;
+        batch->control = control;
+        batch->segment_size = length;
+    }
+    return batch->data + batch->length;
+}
+
+static enum drop encrypt_next(struct datapath *path, struct sa *sa, struct segmenter *segmenter,
+                              bool control, uint64_t now) {
+    size_t inner_length = segmenter_peek(segmenter);
+    size_t length = esp_length(inner_length);
+    if (length > BATCH_MAX_LENGTH) {
+        return DROP_MALFORMED;
+    }
+    if (!sa_is_alive(sa, now)) {
+        return DROP_EXPIRED;
+    }
+    uint8_t *datagram = reserve(path, &sa->config.id, control, length);
+    segmenter_next(segmenter, datagram + ESP_HEADER_LENGTH);
+    enum drop drop =
+        esp_seal(&sa->esp, datagram, inner_length, next_header_for(&segmenter->packet), control);
+    if (drop == DROP_NONE) { // Invariant: only encrypted bytes become part of the batch.
+        path->batch.length += length;
+        path->batch.count++;
+        sad_count(&path->sad, sa, inner_length, now);
+    }
+    return drop;
+}
+
+size_t datapath_encrypt(struct datapath *path, uint8_t *frame, size_t length, bool control,
+                        uint64_t now) {
+    struct segmenter segmenter;
+    if (!segmenter_init(&segmenter, frame, length)) {
+        path->drops[DROP_MALFORMED]++;
+        return 1;
+    }
+    struct sa *sa = sad_select(&path->sad, &segmenter.packet);
+    enum drop drop;
+    size_t count = 0;
+    do {
+        drop = sa ? encrypt_next(path, sa, &segmenter, control, now) : DROP_NO_SA;
+        count++;
+    } while (drop == DROP_NONE && segmenter_peek(&segmenter) > 0);
+    if (drop != DROP_NONE) {
+        path->drops[drop]++;
+    }
+    return count;
+}
+
+static bool contains(const struct selectors *selectors, const struct address *address) {
+    return prefix_match(selectors->prefixes, selectors->count, address) >= 0;
+}
+
+// Follows RFC 4303, 3.4, and RFC 4301, 5.2.
+static enum drop decrypt(struct datapath *path, uint8_t *datagram, size_t length,
+                         const struct endpoint *remote, uint64_t now) {
+    if (length < ESP_MIN_LENGTH || length > IP_MAX_LENGTH) {
+        return DROP_MALFORMED;
+    }
+    struct sa *sa = sad_find(&path->sad, &(struct sa_id){.inbound = true, .spi = load32(datagram)});
+    if (!sa || sa->state == SA_RESERVED) {
+        return DROP_UNKNOWN_SPI;
+    }
+    if (!sa_is_alive(sa, now)) {
+        return DROP_EXPIRED;
+    }
+    struct esp_payload payload;
+    enum drop drop = esp_open(&sa->esp, datagram, length, &payload);
+    if (drop != DROP_NONE) {
+        return drop;
+    }
+    sad_count(&path->sad, sa, payload.length, now);
+    // Only the newest authentic packet shows the current NAT mapping (RFC 7296, 2.23).
+    if (payload.newest && sa->moved_at != now && !endpoint_equals(remote, &sa->config.id.remote)) {
+        sa->moved_at = now;
+        path->peer_moved(sa, remote);
+    }
+    if (payload.next_header == IPPROTO_NONE) {
+        return DROP_DUMMY;
+    }
+    struct ip_packet packet;
+    if (!ip_parse(payload.data, payload.length, &packet) ||
+        payload.next_header != next_header_for(&packet)) {
+        return DROP_MALFORMED;
+    }
+    if (!contains(&sa->config.sources, &packet.source) ||
+        !contains(&sa->config.destinations, &packet.destination)) {
+        return DROP_SELECTOR;
+    }
+    coalescer_add(&path->coalescer, &packet);
+    return DROP_NONE;
+}
+
+void datapath_decrypt(struct datapath *path, uint8_t *datagram, size_t length,
+                      const struct endpoint *remote, uint64_t now) {
+    enum drop drop = decrypt(path, datagram, length, remote, now);
+    if (drop != DROP_NONE) {
+        path->drops[drop]++;
+    }
+}
+
+void datapath_flush(struct datapath *path) {
+    flush_batch(path);
+    coalescer_flush(&path->coalescer);
+}

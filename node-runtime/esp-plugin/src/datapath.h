@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Copyright the Selvedge authors
+
+// Turns TUN frames into UDP-encapsulated ESP packets in tunnel mode (RFC 3948), and back. It makes
+// no system calls and reads no clock. Not thread-safe.
+#pragma once
+
+#include "offload.h"
+#include "sad.h"
+
+// The largest payload of a UDP datagram in both address families.
+enum { BATCH_MAX_LENGTH = IP_MAX_LENGTH - IPV6_HEADER_LENGTH - 8 };
+
+// Datagrams that can leave in one system call. All but the last have `segment_size` bytes.
+struct batch {
+    struct endpoint local, remote;
+    bool control;
+    size_t count, segment_size, length;
+    uint8_t data[BATCH_MAX_LENGTH];
+};
+
+// Start with zeroed memory, call sad_init, and set the callbacks and those of the coalescer. The
+// callbacks must not change the database.
+struct datapath {
+    void (*send)(const struct batch *batch);
+
+    // Reports, at most once a second for each SA, that its peer sends from another endpoint.
+    void (*peer_moved)(const struct sa *sa, const struct endpoint *remote);
+
+    uint64_t drops[DROP_REASONS];
+    struct sad sad;
+    struct batch batch;
+    struct coalescer coalescer;
+};
+
+// Encrypts the packets of a frame, which it can modify. Returns their number, at least 1.
+size_t datapath_encrypt(struct datapath *path, uint8_t *frame, size_t length, bool control,
+                        uint64_t now);
+
+// Decrypts an untrusted UDP payload in place.
+void datapath_decrypt(struct datapath *path, uint8_t *datagram, size_t length,
+                      const struct endpoint *remote, uint64_t now);
+
+// Outputs the packets that wait for successors. Does not access the database.
+void datapath_flush(struct datapath *path);

@@ -1,0 +1,413 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Copyright the Selvedge authors
+
+#include <stdio.h>
+
+#include "harness.h"
+
+static struct buffer expected[RECORDED], actual[RECORDED];
+
+static struct buffer *from_hex(struct buffer *buffer, size_t offset, const char *hex) {
+    memset(buffer->data, 0, offset);
+    for (buffer->length = offset; *hex; hex += 2) {
+        assert(sscanf(hex, "%2hhx", &buffer->data[buffer->length++]) == 1);
+    }
+    return buffer;
+}
+
+static bool equal(const struct buffer *a, const struct buffer *b) {
+    return a->length == b->length && memcmp(a->data, b->data, a->length) == 0;
+}
+
+// Receives a datagram, and asserts that it was either delivered or counted for the given reason.
+static void expect(enum drop reason, const uint8_t *data, size_t length) {
+    uint64_t drops[DROP_REASONS];
+    size_t before = delivered_count;
+    memcpy(drops, path.drops, sizeof drops);
+    drops[reason] += reason != DROP_NONE;
+    receive_from(peer(4500), data, length, NOW);
+    datapath_flush(&path);
+    assert(memcmp(drops, path.drops, sizeof drops) == 0);
+    assert(delivered_count == before + (reason == DROP_NONE));
+}
+
+// Returns an authentic datagram with a packet of 30 or 50 bytes, after changing a plaintext byte.
+static struct buffer *altered(uint32_t sequence, bool v6, size_t at, uint8_t value) {
+    uint8_t plaintext[64];
+    size_t length = segment(plaintext, v6, IPPROTO_UDP, 0, 0, 2);
+    plaintext[length] = 0;
+    plaintext[length + 1] = v6 ? IPPROTO_IPV6 : IPPROTO_IPIP;
+    plaintext[at] = value;
+    return seal(sequence, plaintext, length + 2);
+}
+
+static struct buffer *valid(uint32_t sequence) {
+    return altered(sequence, false, 0, 0x45);
+}
+
+static void expect_for(enum drop reason, const struct buffer *datagram) {
+    expect(reason, datagram->data, datagram->length);
+}
+
+static void send_packet(size_t payload, bool control) {
+    static uint8_t frame[FRAME_MAX_LENGTH];
+    size_t length = segment(frame + FRAME_HEADER_LENGTH, false, IPPROTO_UDP, 0, 0, payload);
+    transmit(frame, FRAME_HEADER_LENGTH + length, control);
+}
+
+// Scapy 2.8.0 has encrypted these packets.
+static void matches_known_answers(void) {
+    static const struct {
+        size_t key_length;
+        const char *inner, *esp;
+    } vectors[] = {
+        {20, "4500001f00010000401163cc0a0001010a00020100010002000b2471616263",
+         "010203040000000100000000000000011b46fa8ebb152e167f96ce811084f3e7db90517c1be766ef9b470148"
+         "239ada5af5693cc416b186de31d41cffc18a45d0868607d1"},
+        {28, "4500001e00010000401163cd0a0001010a00020100010002000a87736162",
+         "010203040000000100000000000000013a0acb5b42999f491aadc1904e3a2532e76ea123b22de010009a818c"
+         "4844fc2d3ca4d862a7c2e15151cce204f9ab18f4"},
+        {36,
+         "6000000000091140fd000001000000000000000000000001fd00000200000000000000000000000100010002"
+         "0009a4d261",
+         "01020304000000010000000000000001098f3bb65668149afbcbbb5b513c755e5e7e57d3c47c685bab274032"
+         "4b214d7df035220946b3f440505bdc2ed794872c445aa44c592be77b2cc8e0b007af08ecbd60574f"},
+    };
+    for (size_t i = 0; i < sizeof vectors / sizeof *vectors; i++) {
+        reset();
+        for (int inbound = 0; inbound <= 1; inbound++) {
+            struct sa_config config = tunnel(inbound, SPI);
+            assert(sad_add(&path.sad, &config, KEY, vectors[i].key_length));
+        }
+        struct buffer *frame = from_hex(&expected[0], FRAME_HEADER_LENGTH, vectors[i].inner);
+        struct buffer *datagram = from_hex(&expected[1], 0, vectors[i].esp);
+        transmit(frame->data, frame->length, false);
+        expect_for(DROP_NONE, datagram);
+        assert(sent_count == 1 && equal(&sent[0], datagram) && equal(&delivered[0], frame));
+    }
+}
+
+static void never_repeats_a_nonce(void) {
+    struct sa *sa = add(tunnel(false, SPI));
+    for (size_t i = 0; i < 400; i++) {
+        if (i == 200) {
+            sad_move(&path.sad, sa, &sa->config.id.local, &(struct endpoint){address("::1"), 1});
+            sa->esp.sequence = UINT32_MAX - 100;
+        }
+        send_packet(i % 7, i % 3 == 0);
+    }
+    datapath_flush(&path);
+    assert(sent_count == 300 && path.drops[DROP_EXPIRED] == 100);
+    for (size_t i = 0; i < sent_count; i++) {
+        for (size_t j = 0; j < i; j++) {
+            assert(memcmp(sent[i].data + ESP_IV_OFFSET, sent[j].data + ESP_IV_OFFSET, 8) != 0);
+        }
+    }
+    struct sa_config again = sa->config;
+    assert(!sad_add(&path.sad, &again, KEY, 20));
+}
+
+static void drops_replayed_packets(void) {
+    add(tunnel(true, SPI));
+    expect_for(DROP_REPLAYED, valid(0));
+    static bool seen[1 << 20];
+    uint32_t highest = 0;
+    for (int i = 0; i < 50000; i++) {
+        int step = i % 500 == 0 ? rand() % 9000 : i % 2 ? 8 - rand() % 80 : -rand() % 4200;
+        uint32_t sequence = (int)highest + step > 0 ? highest + (uint32_t)step : 1;
+        assert(sequence < sizeof seen);
+        bool fresh = !seen[sequence] && sequence + ESP_WINDOW_PACKETS > highest;
+        expect_for(fresh ? DROP_NONE : DROP_REPLAYED, valid(sequence));
+        seen[sequence] = true;
+        highest = sequence > highest ? sequence : highest;
+    }
+    expect_for(DROP_NONE, valid(UINT32_MAX));
+    expect_for(DROP_REPLAYED, valid(UINT32_MAX));
+    expect_for(DROP_NONE, valid(UINT32_MAX - 1));
+    expect_for(DROP_REPLAYED, valid(highest + 1));
+}
+
+static void drops_truncated_and_altered_packets(void) {
+    add(tunnel(true, SPI));
+    struct buffer *datagram = valid(3);
+    for (size_t length = 0; length < datagram->length; length++) {
+        expect(length < ESP_MIN_LENGTH ? DROP_MALFORMED : DROP_AUTHENTICATION, datagram->data,
+               length);
+    }
+    for (size_t bit = 0; bit < 8 * datagram->length; bit++) {
+        datagram->data[bit / 8] ^= (uint8_t)(1 << bit % 8);
+        expect_for(bit < 32 ? DROP_UNKNOWN_SPI : DROP_AUTHENTICATION, datagram);
+        datagram->data[bit / 8] ^= (uint8_t)(1 << bit % 8);
+    }
+    expect_for(DROP_NONE, datagram); // None of them has moved the window.
+}
+
+static void drops_authentic_packets_that_are_not_allowed(void) {
+    add(tunnel(true, SPI));
+    expect_for(DROP_SELECTOR, altered(1, false, 14, 2)); // the source 10.0.2.1
+    expect_for(DROP_SELECTOR, altered(2, false, 18, 3)); // the destination 10.0.3.1
+    expect_for(DROP_SELECTOR, altered(3, true, 15, 1));  // the last bit of each IPv6 prefix
+    expect_for(DROP_SELECTOR, altered(4, true, 31, 1));
+    expect_for(DROP_NONE, altered(5, true, 16, 0x80));
+    expect_for(DROP_MALFORMED, altered(6, false, 0, 0x55)); // the version
+    expect_for(DROP_MALFORMED, altered(7, false, 0, 0x44)); // the header length
+    expect_for(DROP_MALFORMED, altered(8, false, 0, 0x4f));
+    expect_for(DROP_MALFORMED, altered(9, false, 3, 31)); // the total length
+    expect_for(DROP_MALFORMED, altered(10, true, 5, 11));
+    expect_for(DROP_MALFORMED, altered(11, false, 30, 31)); // the pad length
+    expect_for(DROP_MALFORMED, altered(12, false, 31, IPPROTO_IPV6));
+    expect_for(DROP_DUMMY, altered(13, false, 31, IPPROTO_NONE));
+    expect_for(DROP_NONE, altered(14, false, 3, 28)); // TFC padding (RFC 4303, 2.7)
+    assert(delivered[1].length == FRAME_HEADER_LENGTH + 28);
+}
+
+static void accepts_only_installed_inbound_sas(void) {
+    add(tunnel(false, SPI));
+    expect_for(DROP_UNKNOWN_SPI, valid(1));
+    sad_remove(&path.sad, add(tunnel(true, SPI)));
+    expect_for(DROP_UNKNOWN_SPI, valid(1));
+
+    uint32_t reserved = sad_reserve_spi(&path.sad);
+    struct buffer *datagram = valid(1);
+    store32(datagram->data, reserved);
+    expect_for(DROP_UNKNOWN_SPI, datagram);
+    struct sa_config config = tunnel(true, reserved);
+    assert(!sad_add(&path.sad, &config, KEY, 16));
+    assert(add(config)->state == SA_ACTIVE && path.sad.sas.count == 2);
+}
+
+static struct sa *add_route(uint16_t port, const char *source, unsigned source_length,
+                            struct address destination, unsigned destination_length) {
+    struct sa_config config = tunnel(false, SPI); // All peers have chosen the same SPI.
+    config.id.remote = peer(port);
+    config.sources = (struct selectors){&(struct prefix){address(source), source_length}, 1};
+    config.destinations = (struct selectors){&(struct prefix){destination, destination_length}, 1};
+    return add(config);
+}
+
+static struct sa *selected(const char *source, struct address destination) {
+    return sad_select(&path.sad,
+                      &(struct ip_packet){.source = address(source), .destination = destination});
+}
+
+static void selects_the_most_specific_and_then_the_newest_sa(void) {
+    struct address wide = address("10.0.0.0"), pod = address("10.0.2.1");
+    struct sa *specific = add_route(1, "10.0.1.1", 32, wide, 16);
+    struct sa *older = add_route(2, "10.0.0.0", 16, address("10.0.2.0"), 24);
+    struct sa *newer = add_route(3, "10.0.1.0", 24, wide, 16);
+    struct sa *v6 = add_route(4, "::", 0, address("::"), 0);
+    assert(selected("10.0.1.1", pod) == specific && selected("10.0.1.2", pod) == newer);
+    assert(selected("10.0.9.1", pod) == older && selected("a00:101::", address("a00::")) == v6);
+    assert(!selected("10.1.0.1", pod) && !selected("10.0.1.1", address("10.1.0.1")));
+    sad_remove(&path.sad, newer);
+    assert(selected("10.0.1.2", pod) == older);
+    sad_remove(&path.sad, older);
+    sad_remove(&path.sad, specific);
+    send_packet(1, false);
+    datapath_flush(&path);
+    assert(sent_count == 0 && path.drops[DROP_NO_SA] == 1);
+}
+
+static void finds_each_of_many_sas(void) {
+    for (int pass = 0; pass < 2; pass++) {
+        for (uint16_t i = 1; i <= 5000; i++) {
+            struct address host = {.high = 0xfd, .low = i, .v6 = true};
+            if (pass == 0) {
+                add_route(i, "fd00::", 8, host, 128);
+            } else {
+                assert(selected("fd00::1", host)->config.id.remote.port == i);
+                sad_remove(&path.sad, selected("fd00::1", host));
+                assert(!selected("fd00::1", host));
+            }
+        }
+        assert(path.sad.policies.size >= path.sad.policies.count);
+    }
+}
+
+static size_t expiries[SA_HARD_EXPIRED + 1];
+
+static void record_expiry(const struct sa *sa) {
+    expiries[sa->state]++;
+}
+
+static void expect_expiries(uint64_t now, size_t soft, size_t hard) {
+    memset(expiries, 0, sizeof expiries);
+    sad_expire(&path.sad, now, record_expiry);
+    assert(expiries[SA_SOFT_EXPIRED] == soft && expiries[SA_HARD_EXPIRED] == hard);
+    assert(path.sad.next_expiry > now);
+}
+
+static void ends_lifetimes(void) {
+    struct sa_config config = tunnel(true, SPI);
+    config.soft.time = NOW - 10;
+    config.hard.time = NOW;
+    add(config);
+    sad_reserve_spi(&path.sad);
+    expect_expiries(NOW - 11, 0, 0);
+    expect_expiries(NOW - 10, 1, 0);
+    expect_expiries(NOW - 1, 0, 0);
+    expect_for(DROP_EXPIRED, valid(1));
+    expect_expiries(NOW, 0, 1);
+
+    config = tunnel(false, SPI);
+    config.soft.packets = 1;
+    config.hard.bytes = 200;
+    add(config);
+    for (size_t i = 0; i < 3; i++) {
+        send_packet(72, false);
+        expect_expiries(NOW, i == 0, i == 1);
+    }
+    assert(path.drops[DROP_EXPIRED] == 2);
+
+    add(tunnel(false, SPI + 1))->packets = UINT32_MAX - 1000000;
+    send_packet(1, false);
+    expect_expiries(NOW, 1, 0); // before the sequence numbers run out
+}
+
+static void reports_a_move_only_for_the_newest_authentic_packet(void) {
+    add(tunnel(true, SPI));
+    expect_for(DROP_NONE, valid(2));
+    struct buffer *datagram = valid(1);
+    receive_from(peer(1), datagram->data, datagram->length, NOW);
+    receive_from(peer(1), valid(2)->data, datagram->length, NOW);
+    receive_from(peer(1), valid(3)->data, datagram->length - 1, NOW);
+    assert(moved_count == 0);
+    receive_from(peer(2), valid(3)->data, datagram->length, NOW);
+    receive_from(peer(3), valid(4)->data, datagram->length, NOW);
+    assert(moved_count == 1 && moved_to.port == 2);
+    receive_from(peer(3), valid(5)->data, datagram->length, NOW + 1);
+    assert(moved_count == 2 && moved_to.port == 3);
+}
+
+static void batches_only_what_one_system_call_can_send(void) {
+    struct sa *sa = add(tunnel(false, SPI));
+    const size_t payloads[] = {100, 100, 50, /**/ 50, /**/ 100};
+    for (size_t i = 0; i < 5; i++) {
+        send_packet(payloads[i], false);
+    }
+    send_packet(100, true);
+    sad_move(&path.sad, sa, &sa->config.id.local, &(struct endpoint){address("192.0.2.3"), 1});
+    send_packet(100, true);
+    assert(batch_count == 4 && sent_to.port == 4500);
+    send_packet(IP_MAX_LENGTH - 28, false);
+    datapath_flush(&path);
+    assert(batch_count == 5 && sent_to.port == 1 && path.drops[DROP_MALFORMED] == 1);
+    assert(load32(sent[4].data + 8) == 0 && load32(sent[5].data + 8) == ESP_CONTROL_IV);
+}
+
+static void round_trip(bool v6, uint8_t protocol, size_t payload, size_t size, bool coalesce) {
+    reset();
+    add(tunnel(false, SPI));
+    add(tunnel(true, SPI));
+    path.coalescer.tcp = coalesce;
+    path.coalescer.udp_port = coalesce ? 2 : 0;
+    bool tcp = protocol == IPPROTO_TCP;
+    size_t header = v6 ? 40 : 20, count = (payload + size - 1) / size;
+    static uint8_t frame[FRAME_MAX_LENGTH];
+    struct virtio_net_hdr offload = {.flags = VIRTIO_NET_HDR_F_NEEDS_CSUM,
+                                     .gso_type = !tcp ? VIRTIO_NET_HDR_GSO_UDP_L4
+                                                 : v6 ? VIRTIO_NET_HDR_GSO_TCPV6
+                                                      : VIRTIO_NET_HDR_GSO_TCPV4,
+                                     .gso_size = (uint16_t)size,
+                                     .csum_start = (uint16_t)header};
+    memcpy(frame, &offload, sizeof offload);
+    size_t length = segment(frame + sizeof offload, v6, protocol, 0, 0, payload);
+    for (size_t i = 0; i < count; i++) {
+        size_t own = i + 1 < count ? size : payload - i * size;
+        expected[i].length = segment(expected[i].data, v6, protocol, (uint16_t)i, i * size, own);
+    }
+    if (tcp) { // PSH belongs to the last segment.
+        frame[sizeof offload + header + 13] = expected[count - 1].data[header + 13] = 0x18;
+        finish(expected[count - 1].data, expected[count - 1].length);
+    }
+
+    transmit(frame, sizeof offload + length, false);
+    datapath_flush(&path);
+    assert(sent_count == count && batch_count <= 1 + count / 32);
+    for (size_t i = 0; i < count; i++) {
+        receive_from(peer(4500), sent[i].data, sent[i].length, NOW);
+    }
+    datapath_flush(&path);
+    assert(delivered_count == (coalesce ? (count + MAX_SEGMENTS - 1) / MAX_SEGMENTS : count));
+    assert(split_delivered(actual) == count);
+    for (size_t i = 0; i < count; i++) {
+        assert(equal(&actual[i], &expected[i]));
+    }
+}
+
+static void segments_and_coalesces(void) {
+    for (int each = 0; each < 8; each++) {
+        bool v6 = each & 1, coalesce = each & 2;
+        uint8_t protocol = each & 4 ? IPPROTO_TCP : IPPROTO_UDP;
+        round_trip(v6, protocol, 1, 1000, coalesce);
+        round_trip(v6, protocol, 3000, 1000, coalesce);
+        round_trip(v6, protocol, 1000, 7, coalesce);
+        round_trip(v6, protocol, IP_MAX_LENGTH - 72, 1327, coalesce);
+    }
+}
+
+// Changes each bit of either segment in turn, with and without repairing the checksums.
+static void coalescing_changes_no_packet(void) {
+    for (int each = 0; each < 16; each++) {
+        bool v6 = each & 1, repair = each & 2, second = each & 4;
+        uint8_t protocol = each & 8 ? IPPROTO_TCP : IPPROTO_UDP;
+        size_t length = segment(expected[0].data, v6, protocol, 0, 0, 20);
+        for (size_t bit = 8; bit < 8 * length; bit++) {
+            struct ip_packet packets[2];
+            for (size_t i = 0; i < 2; i++) {
+                segment(expected[i].data, v6, protocol, (uint16_t)i, 20 * i, 20);
+            }
+            expected[second].data[bit / 8] ^= (uint8_t)(1 << bit % 8);
+            if (repair) {
+                finish(expected[second].data, length);
+            }
+            delivered_count = 0;
+            if (ip_parse(expected[0].data, length, &packets[0]) &&
+                ip_parse(expected[1].data, length, &packets[1])) {
+                coalescer_add(&path.coalescer, &packets[0]);
+                coalescer_add(&path.coalescer, &packets[1]);
+                coalescer_flush(&path.coalescer);
+                assert(split_delivered(actual) == 2);
+                for (size_t i = 0; i < 2; i++) {
+                    expected[i].length = packets[i].length;
+                    assert(equal(&actual[i], &expected[i]));
+                }
+            }
+        }
+    }
+}
+
+static void completes_partial_checksums(void) {
+    uint8_t frame[100], *ip = frame + FRAME_HEADER_LENGTH;
+    struct virtio_net_hdr offload = {
+        .flags = VIRTIO_NET_HDR_F_NEEDS_CSUM, .csum_start = 20, .csum_offset = 6};
+    size_t length = segment(ip, false, IPPROTO_UDP, 0, 0, 5);
+    uint16_t checksum = load16(ip + 26);
+    store16(ip + 26, plain_sum(IPPROTO_UDP + 13, ip + 12, 8));
+    struct segmenter segmenter;
+    assert(segmenter_init(&segmenter, memcpy(frame, &offload, sizeof offload), 10 + length));
+    assert(load16(ip + 26) == checksum);
+    offload.csum_offset = 12;
+    assert(!segmenter_init(&segmenter, memcpy(frame, &offload, sizeof offload), 10 + length));
+}
+
+#define RUN(test) (reset(), test(), puts("passed: " #test))
+
+int main(void) {
+    setbuf(stdout, NULL);
+    RUN(matches_known_answers);
+    RUN(never_repeats_a_nonce);
+    RUN(drops_replayed_packets);
+    RUN(drops_truncated_and_altered_packets);
+    RUN(drops_authentic_packets_that_are_not_allowed);
+    RUN(accepts_only_installed_inbound_sas);
+    RUN(selects_the_most_specific_and_then_the_newest_sa);
+    RUN(finds_each_of_many_sas);
+    RUN(ends_lifetimes);
+    RUN(reports_a_move_only_for_the_newest_authentic_packet);
+    RUN(batches_only_what_one_system_call_can_send);
+    RUN(segments_and_coalesces);
+    RUN(coalescing_changes_no_packet);
+    RUN(completes_partial_checksums);
+    sad_clear(&path.sad);
+}
