@@ -13,6 +13,7 @@ type qemu-system-x86_64 mmdebstrap >/dev/null 2>&1 ||
 mmdebstrap --quiet --variant=minbase --include=linux-image-cloud-amd64,nftables,iptables,iproute2,iputils-ping,fping,procps,socat \
   --include=charon-systemd,libcharon-extra-plugins,libstrongswan-standard-plugins,containernetworking-plugins bookworm "$guest"
 cp -a target/dist "$guest/opt/selvedge"
+cp "$(node-runtime/esp-plugin/build)" "$guest/opt/selvedge"
 cp -a "$JAVA_HOME/" "$guest/opt/java"
 
 in_guest() { # boots the VM and runs the script from standard input; fails if any command fails

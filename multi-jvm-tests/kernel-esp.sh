@@ -17,8 +17,8 @@ cp -a examples/standby "$guest/opt/lab"
 sed -i 's/nat: symmetric/nat: true/' "$guest/opt/lab/lab.yaml"
 
 in_guest <<'END'
-java -cp '/opt/junit/*:/opt/test-classes:/opt/selvedge/lib/*:/opt/tests/*' org.junit.platform.console.ConsoleLauncher execute --disable-banner \
-  --details=summary --fail-if-no-tests -c io.selvedge.driver.ipsec.KernelIpsecIT --select-method=io.selvedge.driver.ipsec.UserspaceIpsecIT#{autoModeKeepsUserspaceEspButPrefersKernelOnNewNode,switchesToKernelEspOrFailsWithHint} | tee /tmp/results
+java -Dselvedge.dist=/opt/selvedge -cp '/opt/junit/*:/opt/test-classes:/opt/selvedge/lib/*:/opt/tests/*' org.junit.platform.console.ConsoleLauncher execute --disable-banner \
+  --details=summary --fail-if-no-tests -c io.selvedge.driver.ipsec.KernelIpsecIT -c io.selvedge.driver.ipsec.KernelPeerIT --select-method=io.selvedge.driver.ipsec.UserspaceIpsecIT#{autoModeKeepsUserspaceEspButPrefersKernelOnNewNode,switchesToKernelEspOrFailsWithHint} | tee /tmp/results
 grep -q ' 0 tests failed' /tmp/results && grep -q ' 0 containers skipped' /tmp/results || exit
 
 pause() { sleep 1; [ $((SECONDS - ${since:=$SECONDS})) -lt 90 ] || { lab status; tail -n 30 /run/selvedge-lab/lab/nodes/*/node.log; exit 1; }; }

@@ -55,9 +55,9 @@ select_tests
 seed=${seed:-1}
 replay="./selvedge test${full:+ --full}${properties[*]:+ ${properties[*]@Q}} --seed $seed --only"
 
-packages+=(postgresql xinetd zsh fish) archives=() programs=()
-if is_in slow "${groups[@]}"; then # for docs/build, deploy/cli/build and deploy/images/build
-  packages+=(python3-venv unzip binutils dpkg-dev)
+packages+=(postgresql xinetd zsh fish "${plugin_packages[@]}") archives=() programs=()
+if is_in slow "${groups[@]}"; then # for docs/build, deploy/cli/build, deploy/images/build and libFuzzer
+  packages+=(python3-venv unzip binutils clang libclang-rt-dev)
   command -v npm >/dev/null || packages+=(npm)
 fi
 if is_in lab "${groups[@]}" || is_in kubernetes "${groups[@]}"; then # The default level uses no class archives, like a first demo.
@@ -85,6 +85,7 @@ exec 9>target/lock; flock 9; touch target/started
 fetch_kubernetes 9>&- | build_tests || codes=("${PIPESTATUS[@]}")
 [ "${codes[1]}" = 0 ] || { log "the build failed, so no test ran; Maven's full output is in target/build.log"; exit 1; }
 [ -z "$staged" ] || { stage; archive "${archives[@]}"; }
+esp_plugin
 exec 9>&-
 if [ "${codes[0]}" != 0 ]; then
   ! is_in kubernetes "${groups[@]}" || die "the kubernetes group cannot run without the binaries"

@@ -45,8 +45,8 @@ public record HostNetworkSettings(
     }
 
     /**
-     * The default device for tunnels to connectors. Userspace ESP numbers its devices in the order
-     * in which the IKE daemons start, and the relay daemon starts first.
+     * The default device for tunnels to connectors. libipsec numbers its devices in the order in
+     * which the IKE daemons start, and the relay daemon starts first.
      */
     public static final String RELAY_DEVICE = "ipsec0";
 
@@ -77,8 +77,8 @@ public record HostNetworkSettings(
                     .toList();
 
     /**
-     * The MTU of every tunnel device, in bytes. It equals the MTU that userspace ESP sets on its
-     * device, so that all ends agree.
+     * The MTU of every tunnel device, in bytes. It equals the MTU that libipsec sets on its device,
+     * so that all ends agree.
      */
     public static final int TUNNEL_MTU = 1400;
 

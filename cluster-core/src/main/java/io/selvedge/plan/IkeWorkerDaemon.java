@@ -11,8 +11,8 @@ import java.util.stream.IntStream;
 
 /**
  * One of the additional IKE daemons across which a connector distributes its tunnels. A daemon's
- * cost per tunnel, and per packet with userspace ESP, grows with its number of tunnels. The main
- * daemon still accepts connections from any node. See ADR 6.
+ * cost per tunnel, and per packet with libipsec, grows with its number of tunnels. The main daemon
+ * still accepts connections from any node. See ADR 6.
  *
  * @param number the worker number, from 1 to {@value #COUNT}
  */

@@ -186,7 +186,9 @@ public final class NodeProcess {
         var build = dist == null ? null : new NodeLauncher(dist);
         if (build != null && build.exists()) {
             try {
-                return build.command(NodeIdentity.load(enrollment), config);
+                var command = new ArrayList<>(build.command(NodeIdentity.load(enrollment), config));
+                command.add(1, "-Dselvedge.dist=" + dist); // for the checkout's ESP plugin
+                return command;
             } catch (IOException unreadable) {
                 throw new LabException("failed to read " + enrollment, unreadable);
             }

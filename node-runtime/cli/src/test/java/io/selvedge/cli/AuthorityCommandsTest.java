@@ -15,6 +15,7 @@ import io.selvedge.cli.node.NodeMain;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.driver.ipsec.EspBackend;
+import io.selvedge.driver.ipsec.EspSelection;
 import io.selvedge.node.diagnostics.NodeStatusBuilder;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
@@ -186,7 +187,7 @@ class AuthorityCommandsTest {
                                 new DriverOperationCounter(),
                                 () -> Duration.ZERO,
                                 () -> null,
-                                () -> EspBackend.AUTO,
+                                () -> new EspSelection(EspBackend.AUTO, null),
                                 Map::of)
                         .json();
         var error = "{\"error\":\"this node does not run the authority\"}";

@@ -63,7 +63,7 @@ record IkeDaemons(
             var workers = new LinkedHashMap<IkeWorkerDaemon, CharonSupervisor>();
             var last = main;
             var workerEsp =
-                    (esp == EspBackend.AUTO && main.esp() == EspBackend.USERSPACE)
+                    (esp == EspBackend.AUTO && main.esp().isInDaemon())
                             ? EspBackend.USERSPACE
                             : esp;
             for (var worker : IkeWorkerDaemon.ALL) {

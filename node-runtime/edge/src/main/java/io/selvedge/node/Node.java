@@ -257,7 +257,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
                         ledger,
                         () -> Duration.ofNanos(System.nanoTime() - started),
                         cluster::clusterManager,
-                        daemons.relay()::esp,
+                        daemons.relay()::selection,
                         new NftDriver(new CommandRunner(List.of())));
         var http =
                 new MetricsServer(

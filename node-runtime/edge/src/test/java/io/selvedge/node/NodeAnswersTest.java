@@ -8,6 +8,7 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ip.PodPinger;
 import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.ipsec.EspBackend;
+import io.selvedge.driver.ipsec.EspSelection;
 import io.selvedge.node.diagnostics.NodeStatusBuilder;
 import io.selvedge.node.metrics.MetricsServer;
 import io.selvedge.node.paths.ProbeCounts;
@@ -56,7 +57,7 @@ class NodeAnswersTest {
                         new DriverOperationCounter(),
                         () -> Duration.ZERO,
                         () -> null,
-                        () -> EspBackend.AUTO,
+                        () -> new EspSelection(EspBackend.AUTO, null),
                         Map::of);
         var http =
                 new MetricsServer(

@@ -126,8 +126,11 @@ final class TestRunner {
         if (job.module().endsWith("simulator")) {
             options.add("-XX:TieredStopAtLevel=4"); // Only simulations are long enough for C2.
         }
-        if (job.module().endsWith("acceptance") || job.module().endsWith("kubernetes")) {
-            options.add("-Dselvedge.dist=" + ROOT.resolve("target/dist"));
+        boolean labs = job.module().endsWith("acceptance") || job.module().endsWith("kubernetes");
+        if (labs || job.module().endsWith("drivers") || job.module().endsWith("edge")) {
+            options.add("-Dselvedge.dist=" + ROOT.resolve("target/dist")); // has the ESP plugin
+        }
+        if (labs) {
             options.add("-Dselvedge.lab.stretch=3");
         }
         options.addAll(properties);

@@ -40,7 +40,7 @@ record CharonLauncher(CharonSettings settings) {
     /**
      * Writes the daemon's configuration, starts the daemon, and returns once it responds over VICI.
      */
-    ProcessHandle launch(EspBackend esp) throws IOException {
+    ProcessHandle launch(EspSelection esp) throws IOException {
         Files.createDirectories(
                 settings.directory(),
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
@@ -48,6 +48,10 @@ record CharonLauncher(CharonSettings settings) {
         Files.deleteIfExists(settings.socket());
         var command = new ArrayList<>(List.of("setsid"));
         command.addAll(settings.launcher());
+        var plugin = esp.backend() == EspBackend.USERSPACE ? settings.checkoutPlugin() : null;
+        if (plugin != null) { // The daemon searches only its own directory for plugins.
+            command.addAll(List.of("env", "LD_PRELOAD=" + plugin));
+        }
         command.add(settings.binary().toString());
         var builder = new ProcessBuilder(command).directory(Path.of("/").toFile());
         builder.redirectInput(Path.of("/dev/null").toFile());

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,6 +48,13 @@ record CharonLog(CharonSettings settings) {
         } catch (IOException failed) {
             LOG.warn("failed to truncate {}: {}", log, failed.getMessage());
         }
+    }
+
+    /** Returns the reason why the daemon has just exited with the ESP plugin. */
+    String pluginFailure() throws IOException {
+        var lines = lastLines();
+        var own = Pattern.compile(CharonSettings.ESP_PLUGIN + "'?: ([^|]+)").matcher(lines);
+        return own.find() ? own.group(1) : lines;
     }
 
     /**

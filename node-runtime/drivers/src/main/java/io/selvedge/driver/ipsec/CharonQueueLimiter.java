@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the packets that wait in an IKE daemon with userspace ESP, whose own queues are unbounded.
+ * Limits the packets that wait in an IKE daemon with libipsec, whose own queues are unbounded.
  * Thread-safe.
  *
  * <p>On a slow link, the daemon waits for room in its socket's send buffer, so the link never drops
@@ -116,7 +116,7 @@ public final class CharonQueueLimiter {
     /**
      * Enlarges the send buffers of a new daemon, and returns the daemon if it uses too much memory.
      *
-     * @param running supplies the daemon if it has started and uses userspace ESP
+     * @param running supplies the daemon if it has started and uses libipsec
      */
     synchronized @Nullable ProcessHandle check(Supplier<@Nullable ProcessHandle> running) {
         var known = daemon != null && daemon.isAlive() ? daemon : null;

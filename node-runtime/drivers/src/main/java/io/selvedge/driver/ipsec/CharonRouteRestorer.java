@@ -95,8 +95,7 @@ public final class CharonRouteRestorer {
             return;
         }
         var routed = new HashSet<Cidr>();
-        if (esp.get()
-                == EspBackend.USERSPACE) { // the daemon installs no routes for an XFRM interface
+        if (esp.get().isInDaemon()) { // the daemon installs no routes for an XFRM interface
             listed.forEach(each -> each.children().forEach(child -> routed.addAll(child.remote())));
         }
         try {

@@ -45,8 +45,8 @@ public final class CharonSupervisor {
 
     private static final int MAX_CONFIG_BYTES = 64 * 1024;
 
-    /** The link group that identifies the placeholder of {@link #launch}. */
-    private static final int PLACEHOLDER_GROUP = 0x5e1e0001;
+    /** The link group that identifies the placeholder of {@link #launchLibipsec}. */
+    private static final String PLACEHOLDER_GROUP = " group " + 0x5e1e0001;
 
     /** Serializes the starts of the daemons that have this one as their predecessor. */
     private final Object successorLock = new Object();
@@ -56,8 +56,6 @@ public final class CharonSupervisor {
     private final CharonLauncher launcher;
     private final XfrmDevice xfrm;
     private final CharonRouteRestorer routing;
-    private final IkeCpuSchedulingTuner batching =
-            new IkeCpuSchedulingTuner(new CommandRunner(List.of()));
     private final CharonQueueLimiter queues;
     private final @Nullable CharonSupervisor predecessor;
     private final Consumer<String> onRepair;
@@ -99,7 +97,7 @@ public final class CharonSupervisor {
      * Creates a supervisor without starting the daemon.
      *
      * @param predecessor the daemon that must start first, or null; the order matters because
-     *     tunnel devices are numbered in order of creation
+     *     libipsec numbers tunnel devices in order of creation
      * @param onRepair receives, on any thread, a message about each daemon restart or routing
      *     repair
      */
@@ -130,15 +128,18 @@ public final class CharonSupervisor {
      * Returns the ESP backend of the most recently started daemon, or the configured backend if no
      * daemon has been started.
      */
-    public EspBackend esp() {
+    public EspSelection selection() {
         try {
-            return BoundedFileReader.text(settings.configuration(), MAX_CONFIG_BYTES)
-                            .contains(CharonSettings.LIBIPSEC)
-                    ? EspBackend.USERSPACE
-                    : EspBackend.KERNEL;
+            return CharonSettings.parseConfig(
+                    BoundedFileReader.text(settings.configuration(), MAX_CONFIG_BYTES));
         } catch (IOException neverStarted) {
-            return configuredEsp;
+            return new EspSelection(configuredEsp, null);
         }
+    }
+
+    /** Returns the backend of {@link #selection}. */
+    public EspBackend esp() {
+        return selection().backend();
     }
 
     CharonLog log() {
@@ -220,43 +221,60 @@ public final class CharonSupervisor {
         }
     }
 
-    /**
-     * Starts the daemon. With userspace ESP, it takes the lowest free device number. The end-to-end
-     * daemon must not depend on the direct daemon, so a placeholder occupies that number during its
-     * start.
-     */
     private ProcessHandle launch() throws IOException {
         if (predecessor == null) {
-            return launcher.launch(prepare());
+            return launchPreferred();
         }
-        var host = new CommandRunner(settings.launcher());
-        var group = Integer.toString(PLACEHOLDER_GROUP);
-        var remove = List.of("ip", "link", "delete", "group", group);
         synchronized (predecessor.successorLock) {
-            var _ = host.attempt(Map.of(), "", remove); // after a crash of the agent
-            var esp = prepare();
-            if (!settings.isEndToEnd() || esp == EspBackend.KERNEL) {
-                return launcher.launch(esp);
-            }
-            var _ =
-                    host.attempt(
-                            Map.of(),
-                            "",
-                            List.of(
-                                    "ip",
-                                    "link",
-                                    "add",
-                                    HostNetworkSettings.DIRECT_DEVICE,
-                                    "group",
-                                    group,
-                                    "type",
-                                    "bridge"));
+            removePlaceholder(); // after a crash of the agent
+            return launchPreferred();
+        }
+    }
+
+    /** Starts the daemon with the first ESP backend that works. */
+    private ProcessHandle launchPreferred() throws IOException {
+        var esp = prepare();
+        if (esp.backend() != EspBackend.USERSPACE) {
+            return esp.backend() == EspBackend.KERNEL ? launcher.launch(esp) : launchLibipsec(esp);
+        }
+        var reason = "the host's strongSwan lacks the ESP plugin of the container images";
+        if (!settings.isHostDaemon() || settings.checkoutPlugin() != null) {
             try {
                 return launcher.launch(esp);
-            } finally {
-                var _ = host.attempt(Map.of(), "", remove);
+            } catch (IOException failure) {
+                if (process() != null) {
+                    throw failure; // The daemon is only slow to start.
+                }
+                reason = "the ESP plugin failed to start: " + log().pluginFailure();
+                LOG.warn("using libipsec because {}", reason);
             }
         }
+        return launchLibipsec(esp.fallBackTo(EspBackend.LIBIPSEC, reason));
+    }
+
+    /**
+     * Starts the daemon with libipsec, which takes the lowest free device number. The end-to-end
+     * daemon must not depend on the direct daemon, so a placeholder occupies that number meanwhile.
+     */
+    private ProcessHandle launchLibipsec(EspSelection esp) throws IOException {
+        if (!settings.isEndToEnd()) {
+            return launcher.launch(esp);
+        }
+        tryIpLink("add " + HostNetworkSettings.DIRECT_DEVICE + PLACEHOLDER_GROUP + " type bridge");
+        try {
+            return launcher.launch(esp);
+        } finally {
+            removePlaceholder();
+        }
+    }
+
+    private void removePlaceholder() throws IOException {
+        tryIpLink("delete" + PLACEHOLDER_GROUP);
+    }
+
+    private void tryIpLink(String arguments) throws IOException {
+        var command = List.of(("ip link " + arguments).split(" "));
+        var _ = new CommandRunner(settings.launcher()).attempt(Map.of(), "", command);
     }
 
     /** Accepts a new daemon if it has its UDP ports and its tunnel device, or else kills it. */
@@ -292,18 +310,10 @@ public final class CharonSupervisor {
         return null;
     }
 
-    /**
-     * Records the total number of inbound and outbound packets of the daemon's CHILD_SAs. While
-     * this number grows quickly, a daemon that encrypts in userspace is switched to the SCHED_BATCH
-     * scheduling policy.
-     */
+    /** Records the total number of inbound and outbound packets of the daemon's CHILD_SAs. */
     void recordPacketCount(long packets) {
         try {
             queues.recordPacketCount(packets, System.nanoTime() / 1_000_000);
-            batching.recordPacketCount(
-                    packets,
-                    System.nanoTime() / 1_000_000,
-                    () -> esp() == EspBackend.USERSPACE ? process() : null);
         } catch (IOException noProgram) {
             LOG.atInfo().log(
                     "failed to adapt to the load of the IKE daemon: {}", noProgram.getMessage());
@@ -315,10 +325,10 @@ public final class CharonSupervisor {
         queues.recordConnections(count);
     }
 
-    /** Limits the daemon's packet queues, if necessary by killing it. Call this every second. */
+    /** Limits the packet queues of libipsec, if necessary by killing it. Call this every second. */
     void limitQueues() {
         var overloaded =
-                queues.check(() -> !unverified && esp() == EspBackend.USERSPACE ? process() : null);
+                queues.check(() -> !unverified && esp() == EspBackend.LIBIPSEC ? process() : null);
         if (overloaded != null) {
             synchronized (this) {
                 kill(
@@ -365,11 +375,11 @@ public final class CharonSupervisor {
         }
         var process = new ProcessInspector(running.pid());
         try {
-            var esp = esp();
-            if (configuredEsp != EspBackend.AUTO && configuredEsp != esp) {
+            var esp = selection();
+            if (!esp.satisfies(configuredEsp)) {
                 return false;
             }
-            if (esp == EspBackend.KERNEL) {
+            if (esp.backend() == EspBackend.KERNEL) {
                 deviceCheck = () -> running.isAlive() && process.hasDevice(settings.device());
             } else {
                 var tun = process.tun();
@@ -385,7 +395,7 @@ public final class CharonSupervisor {
     /** Returns true if the daemon is healthy. Otherwise kills the daemon and returns false. */
     private boolean checkHealthOrKill(ProcessHandle running) throws IOException {
         if (!isIntact()) {
-            if (configuredEsp == EspBackend.KERNEL && esp() == EspBackend.USERSPACE) {
+            if (configuredEsp == EspBackend.KERNEL && esp() != EspBackend.KERNEL) {
                 try {
                     xfrm.testKernelSupport();
                 } catch (IOException unsupported) {
@@ -401,7 +411,7 @@ public final class CharonSupervisor {
                     .join();
             kill(
                     running,
-                    configuredEsp == EspBackend.AUTO || configuredEsp == esp()
+                    selection().satisfies(configuredEsp)
                             ? "lost its tunnel device " + settings.device()
                             : "uses a different ESP backend than ipsec.backend specifies");
             return false;
@@ -443,26 +453,30 @@ public final class CharonSupervisor {
      * Removes the kernel state left by the previous daemon and selects the ESP backend for the next
      * daemon.
      */
-    private EspBackend prepare() throws IOException {
-        if (configuredEsp == EspBackend.KERNEL
-                || (configuredEsp == EspBackend.AUTO && esp() != EspBackend.USERSPACE)) {
+    private EspSelection prepare() throws IOException {
+        var selected = new EspSelection(configuredEsp, null);
+        if (configuredEsp == EspBackend.AUTO && esp().isInDaemon()) {
+            selected =
+                    selected.fallBackTo(
+                            EspBackend.USERSPACE,
+                            "kernel ESP was not tried, because the node has run without it before");
+        } else if (!configuredEsp.isInDaemon()) {
             try {
                 xfrm.create();
-                return EspBackend.KERNEL;
+                return new EspSelection(EspBackend.KERNEL, null);
             } catch (IOException unsupported) {
                 if (configuredEsp == EspBackend.KERNEL) {
                     throw kernelEspUnavailable(unsupported);
                 }
-                LOG.atInfo().log(
-                        "using userspace ESP because kernel ESP is unavailable: {}",
-                        unsupported.getMessage());
+                var reason = "kernel ESP is unavailable: " + unsupported.getMessage();
+                LOG.info("using userspace ESP because {}", reason);
+                selected = selected.fallBackTo(EspBackend.USERSPACE, reason);
             }
         } else if (esp() == EspBackend.KERNEL) {
             xfrm.remove();
         }
-
         TunAccessCheck.require();
-        return EspBackend.USERSPACE;
+        return selected;
     }
 
     private static IOException kernelEspUnavailable(IOException cause) {

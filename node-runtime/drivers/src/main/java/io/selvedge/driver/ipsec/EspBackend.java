@@ -5,19 +5,29 @@ package io.selvedge.driver.ipsec;
 import java.util.Locale;
 
 /**
- * Selects whether ESP packets are encrypted in the kernel or in userspace. Both backends use the
+ * Selects whether ESP packets are encrypted in the kernel or in userspace. All backends use the
  * same wire format: ESP in UDP (RFC 3948).
  */
 public enum EspBackend {
     /** Encrypts in the kernel with XFRM, using a dedicated XFRM interface. */
     KERNEL,
-    /** Encrypts in the IKE daemon with libipsec, using a TUN device. */
+    /**
+     * Encrypts in the IKE daemon with Selvedge's ESP plugin, using a TUN device. As a setting, it
+     * falls back to {@link #LIBIPSEC} if the daemon lacks the plugin.
+     */
     USERSPACE,
+    /** Encrypts in the IKE daemon with strongSwan's slower libipsec, using a TUN device. */
+    LIBIPSEC,
     /**
      * Encrypts in the kernel if the kernel supports it. A node that already uses userspace ESP
      * continues to do so, because a change of the backend interrupts its tunnels.
      */
     AUTO;
+
+    /** Returns whether the IKE daemon itself encrypts, using a TUN device. */
+    public boolean isInDaemon() {
+        return this == USERSPACE || this == LIBIPSEC;
+    }
 
     /**
      * Parses the value of the ipsec.backend setting.
@@ -31,7 +41,7 @@ public enum EspBackend {
             }
         }
         throw new IllegalArgumentException(
-                "invalid value '%s' for ipsec.backend; use auto, kernel or userspace"
+                "invalid value '%s' for ipsec.backend; use auto, kernel, userspace or libipsec"
                         .formatted(backend));
     }
 

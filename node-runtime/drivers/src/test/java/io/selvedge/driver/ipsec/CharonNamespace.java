@@ -4,6 +4,7 @@ package io.selvedge.driver.ipsec;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -38,12 +39,33 @@ record CharonNamespace(String name) implements AutoCloseable {
         return run(fullCommand, input);
     }
 
+    /** Sends random data over TCP to another namespace and back, and compares it. */
+    void assertEchoes(CharonNamespace server, String address, int megabytes, Path directory)
+            throws IOException {
+        exec(
+                """
+                cd %s
+                head -c %dM /dev/urandom >sent
+                ip netns exec %s sh -ec '
+                  listen="TCP6-LISTEN:7,reuseaddr,ipv6only=0"
+                  timeout 30 socat -u $listen CREATE:received; timeout 30 socat -u OPEN:received $listen' &
+                server="TCP:%s:7,retry=500,interval=0.02"
+                timeout 30 socat -u OPEN:sent $server
+                until [ $(wc -c <received) = $(wc -c <sent) ]; do kill -0 $!; sleep 0.02; done
+                timeout 30 socat -u $server CREATE:echoed
+                cmp sent echoed
+                """
+                        .formatted(directory, megabytes, server.name, address),
+                "sh",
+                "-e");
+    }
+
     @Override
     public void close() throws IOException {
         run(List.of("ip", "netns", "delete", name), "");
     }
 
-    private static String run(List<String> command, String input) throws IOException {
+    static String run(List<String> command, String input) throws IOException {
         var process = new ProcessBuilder(command).redirectErrorStream(true).start();
         try (var stdin = process.getOutputStream()) {
             stdin.write(input.getBytes(StandardCharsets.UTF_8));

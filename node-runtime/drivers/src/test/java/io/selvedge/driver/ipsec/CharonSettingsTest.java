@@ -21,7 +21,7 @@ class CharonSettingsTest {
     void rejectsUnknownEspBackendAndListsValidValues() {
         assertThat(EspBackend.parse("kernel")).isEqualTo(EspBackend.KERNEL);
         assertThatThrownBy(() -> EspBackend.parse("xfrm"))
-                .hasMessageContaining("use auto, kernel or userspace");
+                .hasMessageContaining("use auto, kernel, userspace or libipsec");
     }
 
     @Test

@@ -49,8 +49,13 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
     private CharonIpsec left;
     private CharonIpsec right;
 
-    /** Returns the ESP implementation (kernel or userspace) that both ends use. */
+    /** Returns the ESP backend under test, which the left node uses. */
     abstract EspBackend esp();
+
+    /** Returns the ESP backend of the other nodes. */
+    EspBackend peerEsp() {
+        return esp();
+    }
 
     @BeforeAll
     static void createNamespaces() throws IOException {
@@ -85,6 +90,8 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
         rightCharon = charon("right", rightNamespace);
         leftCharon.ensureRunning();
         rightCharon.ensureRunning();
+        assertThat(leftCharon.selection()).isEqualTo(new EspSelection(esp(), null));
+        assertThat(rightCharon.selection()).isEqualTo(new EspSelection(peerEsp(), null));
         left = new CharonIpsec(leftCharon, List.of(LEFT_KEY));
         right = new CharonIpsec(rightCharon, List.of(RIGHT_KEY));
     }
@@ -111,7 +118,8 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
     }
 
     private CharonSupervisor charon(String name, CharonNamespace namespace) {
-        return new CharonSupervisor(settings(name, namespace), esp());
+        return new CharonSupervisor(
+                settings(name, namespace), name.equals("left") ? esp() : peerEsp());
     }
 
     CharonSettings settings(String name, CharonNamespace namespace) {
@@ -300,6 +308,15 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
     }
 
     @Test
+    void transfersDataIntactInBothDirections() throws IOException {
+        connect();
+        route(leftNamespace, "100.71.0.1");
+        route(rightNamespace, "100.71.0.2");
+
+        leftNamespace.assertEchoes(rightNamespace, "10.50.2.1", 3, dir);
+    }
+
+    @Test
     void matchesPeerToLastOfThousandsOfResponderConnections() throws IOException {
         int connectionCount =
                 IkeWildcardAddresses.CONNECTIONS_PER_RANK * IkeWildcardAddresses.MAX_RANK;
@@ -461,10 +478,11 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
         var process = Objects.requireNonNull(leftCharon.process());
         String environment = Files.readString(Path.of("/proc/" + process.pid() + "/environ"));
 
-        assertThat(environment.split("\0", -1))
-                .as("PATH, STRONGSWAN_CONF and an empty trailing element")
-                .hasSize(3)
-                .anyMatch(variable -> variable.startsWith("STRONGSWAN_CONF="));
+        assertThat(List.of(environment.split("\0", -1)))
+                .filteredOn(variable -> !variable.isEmpty())
+                .map(variable -> variable.substring(0, variable.indexOf('=')))
+                .filteredOn(name -> esp() != EspBackend.USERSPACE || !name.equals("LD_PRELOAD"))
+                .containsExactlyInAnyOrder("PATH", "STRONGSWAN_CONF");
         String stat = Files.readString(Path.of("/proc/" + process.pid() + "/stat"));
         assertThat(stat)
                 .as("the daemon is a session leader")

@@ -30,7 +30,9 @@ class OnDemandCharonTest {
 
     @Test
     void removesKernelStateOfKilledDaemonOnce() throws IOException {
-        Files.writeString(settings().configuration(), settings().renderConfig(EspBackend.KERNEL));
+        Files.writeString(
+                settings().configuration(),
+                settings().renderConfig(new EspSelection(EspBackend.KERNEL, null)));
         var client = newClient();
 
         assertThat(client.observe()).isEmpty();

@@ -6,15 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.driver.CommandRunner;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+/** Runs the charon contract with the ESP plugin. */
 @Tag("kernel")
 class UserspaceIpsecIT extends CharonSupervisorContract {
     @Override
@@ -25,10 +24,13 @@ class UserspaceIpsecIT extends CharonSupervisorContract {
     @Test
     void autoModeKeepsUserspaceEspButPrefersKernelOnNewNode() throws IOException {
         var auto = new CharonSupervisor(settings("left", leftNamespace), EspBackend.AUTO);
-        assertThat(auto.ensureRunning()).as("started another daemon").isFalse();
+        assertThat(auto.ensureRunning())
+                .as("replaced the daemon, which auto would not have started with libipsec")
+                .isEqualTo(esp() == EspBackend.LIBIPSEC);
         killLeftDaemon();
         auto.ensureRunning();
         assertThat(auto.esp()).isEqualTo(EspBackend.USERSPACE);
+        assertThat(auto.selection().fallbackReason()).contains("has run without it before");
         auto.stop();
 
         leftCharon = new CharonSupervisor(settings("new", leftNamespace), EspBackend.AUTO);
@@ -91,21 +93,5 @@ class UserspaceIpsecIT extends CharonSupervisorContract {
                 .asString()
                 .startsWith("restored missing routing state")
                 .endsWith("routes in table 220");
-    }
-
-    @Test
-    void usesSchedBatchWhilePacketRateIsHigh() throws IOException {
-        var batching = new IkeCpuSchedulingTuner(new CommandRunner(List.of()));
-        var pid = Long.toString(Objects.requireNonNull(leftCharon.process()).pid());
-        batching.recordPacketCount(0, 0, leftCharon::process);
-
-        batching.recordPacketCount(
-                2L * IkeCpuSchedulingTuner.PACKETS_PER_SECOND, 1_000, leftCharon::process);
-        assertThat(leftNamespace.exec("", "chrt", "-ap", pid))
-                .contains("SCHED_BATCH")
-                .doesNotContain("SCHED_OTHER");
-        batching.recordPacketCount(
-                2L * IkeCpuSchedulingTuner.PACKETS_PER_SECOND + 100, 2_000, leftCharon::process);
-        assertThat(leftNamespace.exec("", "chrt", "-ap", pid)).doesNotContain("SCHED_BATCH");
     }
 }

@@ -118,10 +118,13 @@ public final class LocalStatusCommand implements Callable<Integer> {
                     fault == null ? "" : fault.message());
         }
         var text = new StringBuilder(node.toCompactString() + "\n" + tunnels.toCompactString());
+        text.append("\nESP backend: ").append(status.esp());
+        text.append(
+                status.espFallback() == null ? "\n" : " (%s)\n".formatted(status.espFallback()));
         var addresses = status.podAddresses();
         if (!addresses.isEmpty()) {
             text.append(
-                    "\npod addresses: %d used, %d free\n"
+                    "pod addresses: %d used, %d free\n"
                             .formatted(addresses.get("used"), addresses.get("free")));
         }
         text.append(PolicyStatusTable.of(Map.of(status.node(), status.networkPolicy())));

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param connectors null if the node has no choice of connectors
  * @param clusters the remote clusters that this node should reach or does not trust
  * @param esp the ESP backend; auto until an IKE daemon has run
+ * @param espFallback why a faster ESP backend that the settings allow is not used
  * @param uplinks the configured uplinks, in order of preference
  * @param podAddresses the {@code used} and {@code free} addresses of the IP family that has the
  *     fewest free; empty if they are not counted
@@ -53,6 +54,7 @@ public record NodeStatus(
         @Nullable Connectors connectors,
         List<RemoteClusterReport> clusters,
         EspBackend esp,
+        @Nullable String espFallback,
         List<Uplink> uplinks,
         Map<String, Long> podAddresses,
         PolicySummary networkPolicy,

@@ -4,7 +4,7 @@ package io.selvedge.node.diagnostics;
 
 import static io.selvedge.model.EnumNames.kebab;
 
-import io.selvedge.driver.ipsec.EspBackend;
+import io.selvedge.driver.ipsec.EspSelection;
 import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.json.Json;
 import io.selvedge.membership.AkkaClusterManager;
@@ -48,7 +48,7 @@ public final class NodeStatusBuilder {
     private final DriverOperationCounter ledger;
     private final Supplier<Duration> agentUptime;
     private final Supplier<@Nullable AkkaClusterManager> cluster;
-    private final Supplier<EspBackend> esp;
+    private final Supplier<EspSelection> esp;
     private final DropCounters drops;
 
     public NodeStatusBuilder(
@@ -57,7 +57,7 @@ public final class NodeStatusBuilder {
             DriverOperationCounter ledger,
             Supplier<Duration> agentUptime,
             Supplier<@Nullable AkkaClusterManager> cluster,
-            Supplier<EspBackend> esp,
+            Supplier<EspSelection> esp,
             DropCounters drops) {
         this.esp = esp;
         this.name = name;
@@ -109,6 +109,7 @@ public final class NodeStatusBuilder {
         fabric.digests().forEach((scope, digest) -> digests.put(scope.toString(), digest.hex()));
         var rejections = new LinkedHashMap<String, Long>();
         fabric.rejections().forEach((cause, count) -> rejections.put(kebab(cause), count));
+        var selection = esp.get();
         return new NodeStatus(
                 name,
                 grant == null ? List.of() : List.copyOf(grant.roles()),
@@ -120,7 +121,8 @@ public final class NodeStatusBuilder {
                 statusRegistry.paths().peers().values().stream().map(this::tunnel).toList(),
                 connectors(),
                 RemoteClusterReport.ofNode(statusRegistry),
-                esp.get(),
+                selection.backend(),
+                selection.fallbackReason(),
                 statusRegistry.uplinks().stream().map(NodeStatusBuilder::uplink).toList(),
                 statusRegistry.podAddresses(),
                 PolicySummary.local(statusRegistry),

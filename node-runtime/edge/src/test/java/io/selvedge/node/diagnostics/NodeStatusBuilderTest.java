@@ -5,6 +5,7 @@ package io.selvedge.node.diagnostics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.ipsec.EspBackend;
+import io.selvedge.driver.ipsec.EspSelection;
 import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.StatusRegistry;
@@ -22,7 +23,7 @@ class NodeStatusBuilderTest {
                     new DriverOperationCounter(),
                     () -> Duration.ZERO,
                     () -> null,
-                    () -> EspBackend.AUTO,
+                    () -> new EspSelection(EspBackend.AUTO, null),
                     () -> Map.of("pair_dropped", new NftCounter(3, 180)));
 
     @Test
