@@ -26,5 +26,5 @@ arm /usr/lib/selvedge/java/bin/java @/usr/lib/selvedge/dist/cli.jvmoptions -cp /
 arm /lib/ld-linux-aarch64.so.1 --list /usr/bin/nft >/dev/null # the emulator has no netfilter
 arm /usr/bin/ip -V
 arm /lib/ld-linux-aarch64.so.1 --list /usr/lib/ipsec/charon-systemd >/dev/null
-arm /lib/ld-linux-aarch64.so.1 --list /usr/lib/ipsec/plugins/libstrongswan-ml.so >/dev/null
+for plugin in ml selvedge-esp; do arm /lib/ld-linux-aarch64.so.1 --list /usr/lib/ipsec/plugins/libstrongswan-$plugin.so >/dev/null; done
 arm /usr/lib/cni/bridge

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.images;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.StringReader;
@@ -30,7 +31,17 @@ final class Sbom {
                     "(?m)^ +([^:\\s]+):([^:]+):jar:(?:([^:]+):)?([^:]+):(?:compile|runtime)\\b");
     private static final Pattern FIELD = Pattern.compile("(?m)^(\\w+): (.*)$");
 
-    private record Component(String type, String name, String version, String purl) {}
+    @JsonInclude(JsonInclude.Include.NON_EMPTY)
+    private record Component(
+            String type,
+            String name,
+            String version,
+            String purl,
+            List<Map<String, String>> licenses) {
+        Component(String type, String name, String version, String purl) {
+            this(type, name, version, purl, List.of());
+        }
+    }
 
     /** The Maven dependencies of the build, keyed by jar file name. */
     private final Map<String, Component> jars = new HashMap<>();
@@ -66,12 +77,12 @@ final class Sbom {
 
     /** Writes the SBOM of a container image. */
     void write(Path file, String image, String version, List<Path> layers) throws IOException {
-        writeDocument(file, "container", image, version, componentsIn(layers));
+        writeDocument(file, "container", image, version, componentsIn(layers, version));
     }
 
     /** Writes the SBOM of an unpacked archive or package, with its Java runtime if it has one. */
     void writeApplication(Path file, String name, String version, Path root) throws IOException {
-        var components = new ArrayList<>(componentsIn(List.of(root)));
+        var components = new ArrayList<>(componentsIn(List.of(root), version));
         var runtime = root.resolve("usr/lib/selvedge/java/release");
         if (Files.exists(runtime)) {
             var release = new Properties();
@@ -95,7 +106,8 @@ final class Sbom {
         writeDocument(file, "application", "selvedge-chart", version, components);
     }
 
-    private Collection<Component> componentsIn(List<Path> layers) throws IOException {
+    private Collection<Component> componentsIn(List<Path> layers, String version)
+            throws IOException {
         SortedMap<String, Component> components = new TreeMap<>();
         for (var layer : layers) {
             try (var files = Files.walk(layer)) {
@@ -105,6 +117,12 @@ final class Sbom {
                         var component =
                                 directory.endsWith("status.d") ? ofPackage(each) : ofJar(each);
                         components.put(component.purl(), component);
+                    } else if (each.endsWith("libstrongswan-selvedge-esp.so")) {
+                        var purl = "pkg:generic/selvedge-esp@" + urlEncode(version);
+                        var licenses = List.of(Map.of("expression", "GPL-2.0-or-later"));
+                        components.put(
+                                purl,
+                                new Component("library", "selvedge-esp", version, purl, licenses));
                     } else if (each.endsWith("go-modules")) {
                         for (var module : Files.readAllLines(each)) {
                             var parts = module.split("@", 2);
