@@ -5,8 +5,8 @@ package io.selvedge.bench;
 import java.util.List;
 
 /**
- * A benchmark that measures one build of Selvedge. Every run must return the same quantities in the
- * same order.
+ * A benchmark that measures one build of Selvedge. Every run for the same build must return the
+ * same quantities in the same order.
  */
 public interface Benchmark {
     /**

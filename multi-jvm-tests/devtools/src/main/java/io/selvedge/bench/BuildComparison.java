@@ -55,20 +55,19 @@ record BuildComparison(MeasurementSeries current, @Nullable MeasurementSeries ba
 
     private static String table(MeasurementSeries current, MeasurementSeries baseline) {
         var table = new TextTable("", baseline.build(), current.build(), "RATIO");
-        var now = current.medians();
-        var before = baseline.medians();
-        for (int i = 0; i < now.size(); i++) {
+        for (var now : current.medians()) {
+            var before = baseline.median(now.name());
             table.row(
-                    now.get(i).label(),
-                    before.get(i).text(),
-                    now.get(i).text(),
-                    ratioText(now.get(i), before.get(i)));
+                    now.label(),
+                    before == null ? "-" : before.text(),
+                    now.text(),
+                    ratioText(now, before));
         }
         return table.toString();
     }
 
-    private static String ratioText(Measurement now, Measurement before) {
-        if (before.value() == 0) {
+    private static String ratioText(Measurement now, @Nullable Measurement before) {
+        if (before == null || before.value() == 0) {
             return "-";
         }
         return String.format(Locale.ROOT, "%.2f", now.value() / before.value());
@@ -79,13 +78,12 @@ record BuildComparison(MeasurementSeries current, @Nullable MeasurementSeries ba
         var document = new LinkedHashMap<String, Object>();
         if (baseline != null) {
             var ratios = new LinkedHashMap<String, Object>();
-            var before = baseline.medians();
-            for (int i = 0; i < before.size(); i++) {
-                if (before.get(i).value() == 0) {
-                    continue;
+            for (var now : current.medians()) {
+                var before = baseline.median(now.name());
+                if (before != null && before.value() != 0) {
+                    ratios.put(
+                            now.name(), Math.round(now.value() / before.value() * 1_000) / 1_000.0);
                 }
-                double ratio = current.medians().get(i).value() / before.get(i).value();
-                ratios.put(before.get(i).name(), Math.round(ratio * 1_000) / 1_000.0);
             }
             document.put("ratios", ratios);
             document.put("baseline", baseline.document());

@@ -5,6 +5,7 @@ package io.selvedge.bench;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The results of all benchmark rounds for one build. Every round contains the same quantities in
@@ -19,6 +20,11 @@ record MeasurementSeries(String build, List<List<Measurement>> rounds) {
     List<Measurement> medians() {
         var first = rounds.getFirst();
         return first.stream().map(measurement -> median(first.indexOf(measurement))).toList();
+    }
+
+    /** Returns the median of the named quantity, or null if it was not measured for this build. */
+    @Nullable Measurement median(String name) {
+        return medians().stream().filter(each -> each.name().equals(name)).findFirst().orElse(null);
     }
 
     private Measurement median(int quantity) {

@@ -69,6 +69,16 @@ class BuildComparisonTest {
     }
 
     @Test
+    void omitsRatioOfQuantityThatBaselineLacks() {
+        var cpu = new Measurement("cpu", "time", Unit.MILLISECONDS, 140);
+        var compared =
+                new BuildComparison(
+                        CURRENT, new MeasurementSeries("e24c6b9", List.of(List.of(cpu))));
+        assertThat(compared.document().get("ratios")).isEqualTo(Map.of("cpu", 0.5));
+        assertThat(compared.table()).containsPattern("memory +- +70.0 MiB +-");
+    }
+
+    @Test
     void omitsRatiosWithoutBaseline() {
         var alone = new BuildComparison(CURRENT, null);
         assertThat(alone.document()).containsOnlyKeys("current");
