@@ -41,7 +41,7 @@ record NetnsProcesses(String network) {
                                 Duration::plus));
     }
 
-    private static List<ProcessStats> everyProcess() {
+    static List<ProcessStats> everyProcess() {
         try (var directories = Files.newDirectoryStream(PROC, "[0-9]*")) {
             var all = new ArrayList<ProcessStats>();
             for (var directory : directories) {

@@ -49,6 +49,15 @@ record ProcessStats(Path directory) {
         }
     }
 
+    /** Returns the command name, or an empty string if the process has exited. */
+    String name() {
+        try {
+            return Files.readString(directory.resolve("comm")).strip();
+        } catch (IOException exited) {
+            return "";
+        }
+    }
+
     /** Returns the CPU time of the process, including its exited child processes. */
     Duration cpuTime() {
         try {

@@ -5,125 +5,318 @@ package io.selvedge.bench;
 import io.selvedge.bench.Measurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
-import io.selvedge.lab.ProcessRunner;
+import io.selvedge.lab.LabException;
+import io.selvedge.lab.Netns;
+import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.ProgressPrinter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalDouble;
+import java.util.stream.Collectors;
 
 /**
- * Measures the throughput of one TCP stream between two pods, alternately with Selvedge running and
- * with only the strongSwan tunnel. For the second case, the node agents are suspended and all
- * nftables rules are removed, which disables connection tracking.
+ * Compares userspace tunnels between two pods in alternating rounds. The hosts of every candidate
+ * are on the same LAN bridge; only the relayed path is longer. Each ratio is calculated within a
+ * round, so that changes in the host's speed cancel out.
+ *
+ * <p>The cost of Selvedge's rules is measured by copying them to two hosts without a tunnel, whose
+ * own variation would hide it. A build without the ESP plugin runs libipsec as its userspace
+ * backend, and the candidates that need the plugin are omitted.
  */
-record ThroughputBenchmark(Path manifests, ProgressPrinter progress) implements Benchmark {
-    private static final List<String> TUNNEL_ENDS = List.of("edge4", "cloud1");
-    private static final Duration SETTLE_TIME = Duration.ofSeconds(45);
+record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progress)
+        implements Benchmark {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    private static final int ROUNDS = 21;
+    private static final int ROUNDS = 7;
 
-    /**
-     * The result of one iperf3 transfer.
-     *
-     * @param cpuPerGigabyte the CPU seconds that the edge's IKE daemon used per gigabyte
-     */
-    private record Run(double bytesPerSecond, double cpuPerGigabyte) {}
+    /** A way to connect two pods. The suffix completes the names of its measurements. */
+    enum Candidate {
+        SELVEDGE("", "Selvedge"),
+        RELAYED("Relayed", "Selvedge, relayed"),
+        LIBIPSEC("Libipsec", "Selvedge with libipsec"),
+        NEBULA("Nebula", "Nebula"),
+        WIREGUARD("Wireguard", "wireguard-go"),
+        PLAIN("Plain", "no tunnel"),
+        RULES("RulesOnly", "no tunnel, with Selvedge's rules"),
+        TWO_TUNNELS("TwoTunnels", "ESP plugin without rules, 2 tunnels"),
+        MANY_TUNNELS("ManyTunnels", "ESP plugin without rules, 2,000 tunnels");
+
+        private final String suffix;
+        private final String label;
+
+        Candidate(String suffix, String label) {
+            this.suffix = suffix;
+            this.label = label;
+        }
+
+        boolean measuresBulk() {
+            return compareTo(WIREGUARD) <= 0;
+        }
+    }
+
+    /** The path between the pods of two edges, as their status must report it. */
+    private record LabPath(String from, String to, String path, String esp, List<String> nodes) {
+        PodTraffic traffic(Lab lab) {
+            return new PodTraffic(
+                    lab.netns(from + "-a"),
+                    lab.netns(to + "-a"),
+                    lab.podAddress(to + "-a"),
+                    nodes.stream().map(lab::netns).toList());
+        }
+
+        boolean isEffective(Lab lab) {
+            return nodes.stream().allMatch(node -> usesBackend(lab, node, esp))
+                    && usesPath(lab, from, to)
+                    && usesPath(lab, to, from);
+        }
+
+        private boolean usesPath(Lab lab, String node, String peer) {
+            var tunnel = lab.requireStatus(node).tunnel(peer);
+            return tunnel != null
+                    && tunnel.path().equals(path)
+                    && tunnel.health().equals("healthy");
+        }
+    }
 
     @Override
     public List<Measurement> measure(GitCheckout build) {
-        return build.measureLab(manifests, progress, this::measure);
+        progress.print("starting the lab");
+        return build.measureLab(manifests, progress, lab -> measure(build, lab));
     }
 
-    private List<Measurement> measure(Lab lab) throws IOException {
+    private List<Measurement> measure(GitCheckout build, Lab lab) throws IOException {
+        boolean hasPlugin = Files.isDirectory(build.file("node-runtime/esp-plugin"));
+        var paths = new LinkedHashMap<Candidate, LabPath>();
+        paths.put(
+                Candidate.SELVEDGE,
+                new LabPath("edge1", "edge2", "lan", "userspace", List.of("edge1", "edge2")));
+        paths.put(
+                Candidate.RELAYED,
+                new LabPath(
+                        "edge1",
+                        "edge5",
+                        "relay",
+                        "userspace",
+                        List.of("edge1", "cloud1", "edge5")));
+        if (hasPlugin) {
+            paths.put(
+                    Candidate.LIBIPSEC,
+                    new LabPath("edge3", "edge4", "lan", "libipsec", List.of("edge3", "edge4")));
+        }
+        var candidates = new LinkedHashMap<Candidate, PodTraffic>();
+        lab.cut(NetworkPartition.of("edge1", "edge5"));
+        for (var each : paths.entrySet()) {
+            for (var node : each.getValue().nodes()) {
+                selectBackend(build, lab, node, each.getValue().esp());
+            }
+            candidates.put(each.getKey(), each.getValue().traffic(lab));
+        }
+        paths.values().forEach(path -> await(lab, path));
 
-        lab.netns("cloud1-a").runOrThrow("iperf3", "--server", "--daemon");
-        Await.sleep(SETTLE_TIME);
+        progress.print("starting the other candidates");
+        var lan = lab.netns("box-plant");
+        lan.nft("flush ruleset"); // The lab's counters would add to the cost of every packet.
+        candidates.put(Candidate.NEBULA, new HostPair(lab, lan, 1).nebula());
+        candidates.put(Candidate.WIREGUARD, new HostPair(lab, lan, 2).wireguard(wireguard));
+        candidates.put(Candidate.PLAIN, new HostPair(lab, lan, 3).plain());
+        candidates.put(Candidate.RULES, new HostPair(lab, lan, 4).plainWithRules(lab));
+        if (hasPlugin) {
+            var plugin = build.file("target/dist/libstrongswan-selvedge-esp.so");
+            candidates.put(Candidate.TWO_TUNNELS, new HostPair(lab, lan, 5).plugin(plugin, 2));
+            candidates.put(Candidate.MANY_TUNNELS, new HostPair(lab, lan, 6).plugin(plugin, 2_000));
+        }
+        for (var router : List.of("wan", "box-cloud", "box-plant", "box-remote")) {
+            for (var link :
+                    lab.netns(router)
+                            .runOrThrow("ip", "-brief", "link", "show", "type", "veth")
+                            .lines()
+                            .toList()) {
+                splitBatches(lab.netns(router), link.substring(0, link.indexOf('@')));
+            }
+        }
+        for (var traffic : candidates.values()) {
+            traffic.hosts().forEach(host -> splitBatches(host, "eth0"));
+            traffic.receiver().runOrThrow("iperf3", "--server", "--daemon");
+            var _ = traffic.cpuSecondsPerMillionPackets(); // warms up
+        }
+
         var rounds = new ArrayList<List<Measurement>>();
-        for (int round = 0; round < ROUNDS; round++) {
-            var selvedge = run(lab);
-            var plainTunnel = plainTunnel(lab);
+        for (int round = 1; round <= ROUNDS; round++) {
+            var bulk = new LinkedHashMap<Candidate, PodTraffic.Bulk>();
+            var packets = new LinkedHashMap<Candidate, Double>();
+            for (var each : candidates.entrySet()) {
+                var path = paths.get(each.getKey());
+                if (path != null) {
+                    await(lab, path);
+                }
+                packets.put(each.getKey(), each.getValue().cpuSecondsPerMillionPackets());
+                if (each.getKey().measuresBulk()) {
+                    bulk.put(each.getKey(), each.getValue().bulk(lab.files().resolve("ping.log")));
+                }
+                if (path != null && !path.isEffective(lab)) {
+                    throw new LabException("the traffic left " + path + " during the measurement");
+                }
+            }
+            var measurements = measurements(bulk, packets);
             progress.print(
-                    "Selvedge %.0f MB/s, plain strongSwan %.0f MB/s"
+                    "measurement %d of %d: %s"
                             .formatted(
-                                    selvedge.bytesPerSecond() / 1e6,
-                                    plainTunnel.bytesPerSecond() / 1e6));
-            rounds.add(
-                    List.of(
-                            new Measurement(
-                                    "selvedge",
-                                    "throughput per second with Selvedge",
-                                    Unit.BYTES,
-                                    selvedge.bytesPerSecond()),
-                            new Measurement(
-                                    "bare",
-                                    "throughput per second with plain strongSwan",
-                                    Unit.BYTES,
-                                    plainTunnel.bytesPerSecond()),
-                            new Measurement(
-                                    "percent",
-                                    "  Selvedge as a percentage of plain strongSwan",
-                                    Unit.COUNT,
-                                    100 * selvedge.bytesPerSecond() / plainTunnel.bytesPerSecond()),
-                            new Measurement(
-                                    "cost",
-                                    "CPU time of the edge's IKE daemon per gigabyte",
-                                    Unit.SECONDS,
-                                    selvedge.cpuPerGigabyte())));
+                                    round,
+                                    ROUNDS,
+                                    measurements.stream()
+                                            .filter(each -> each.unit() == Unit.RATIO)
+                                            .map(each -> each.name() + " " + each.text())
+                                            .toList()));
+            rounds.add(measurements);
         }
         return new MeasurementSeries(GitCheckout.LAB, rounds).medians();
     }
 
-    private static Run plainTunnel(Lab lab) throws IOException {
-        signal(lab, "-STOP");
-        for (var end : TUNNEL_ENDS) {
-            lab.netns(end).runOrThrow("nft", "flush ruleset");
-            ProcessRunner.runOrThrow(
-                    List.of("chrt", "--all-tasks", "--other", "--pid", "0", daemon(lab, end)), "");
+    /**
+     * Returns the measurements of one round.
+     *
+     * @param packets the CPU seconds for a million small packets
+     */
+    static List<Measurement> measurements(
+            Map<Candidate, PodTraffic.Bulk> bulk, Map<Candidate, Double> packets) {
+        var all = new ArrayList<Measurement>();
+        bulk.forEach((of, result) ->
+                all.add(
+                        value(
+                                "cpuPerGiB",
+                                "CPU time per GiB",
+                                of,
+                                Unit.SECONDS,
+                                result.cpuSecondsPerGiB())));
+        packets.forEach((of, seconds) ->
+                all.add(
+                        value(
+                                "cpuPerMillionPackets",
+                                "CPU time per million packets",
+                                of,
+                                Unit.SECONDS,
+                                seconds)));
+        bulk.forEach((of, result) ->
+                all.add(
+                        value(
+                                "bytesPerSecond",
+                                "throughput per second",
+                                of,
+                                Unit.BYTES,
+                                result.bytesPerSecond())));
+        bulk.forEach((of, result) ->
+                all.add(
+                        value(
+                                "loadedRoundTrip",
+                                "round trip under load",
+                                of,
+                                Unit.LATENCY_MILLIS,
+                                result.roundTripMillis())));
+        var values = all.stream().collect(Collectors.toMap(Measurement::name, Measurement::value));
+        for (var other : List.of(Candidate.WIREGUARD, Candidate.LIBIPSEC, Candidate.NEBULA)) {
+            ratio(values, "cpuPerGiB", "cpuPerGiB" + other.suffix)
+                    .ifPresent(ratio ->
+                            all.add(
+                                    new Measurement(
+                                            "cpuPerGiBRatioTo" + other.suffix,
+                                            "CPU time per GiB, ratio to " + other.label,
+                                            Unit.RATIO,
+                                            ratio)));
         }
-        var run = run(lab);
-        signal(lab, "-CONT");
+        ratio(values, "cpuPerMillionPackets", "cpuPerMillionPacketsWireguard")
+                .ifPresent(ratio ->
+                        all.add(
+                                new Measurement(
+                                        "cpuPerPacketRatioToWireguard",
+                                        "CPU time per packet, ratio to wireguard-go",
+                                        Unit.RATIO,
+                                        ratio)));
+        ratio(values, "cpuPerMillionPacketsManyTunnels", "cpuPerMillionPacketsTwoTunnels")
+                .ifPresent(ratio ->
+                        all.add(
+                                new Measurement(
+                                        "cpuPerPacketRatioOfManyTunnels",
+                                        "CPU time per packet, ratio of 2,000 tunnels to 2",
+                                        Unit.RATIO,
+                                        ratio)));
+        double plain = Objects.requireNonNull(packets.get(Candidate.PLAIN));
+        double rules = Objects.requireNonNull(packets.get(Candidate.RULES)) - plain;
+        all.add(
+                new Measurement(
+                        "rulesCpuPerMillionPackets",
+                        "CPU time of one node's rules per million packets",
+                        Unit.SECONDS,
+                        rules / 2));
+        all.add(
+                new Measurement(
+                        "rulesCpuRatioToPlain",
+                        "CPU time of the rules, ratio to no tunnel",
+                        Unit.RATIO,
+                        rules / plain));
+        return all;
+    }
+
+    private static Measurement value(
+            String name, String label, Candidate of, Unit unit, double value) {
+        return new Measurement(name + of.suffix, label + ": " + of.label, unit, value);
+    }
+
+    private static OptionalDouble ratio(
+            Map<String, Double> values, String dividend, String divisor) {
+        var above = values.get(dividend);
+        var below = values.get(divisor);
+        return above == null || below == null
+                ? OptionalDouble.empty()
+                : OptionalDouble.of(above / below);
+    }
+
+    /**
+     * Restarts a node with the given value of {@code ipsec.backend}, unless it uses that backend.
+     */
+    private static void selectBackend(GitCheckout build, Lab lab, String node, String esp)
+            throws IOException {
+        var config = lab.files().resolve("nodes", node, "node.conf");
+        var text = Files.readString(config);
+        if (text.contains("backend = auto") && !usesBackend(lab, node, esp)) {
+            lab.process(node).kill();
+            Files.writeString(config, text.replace("backend = auto", "backend = " + esp));
+            build.lab("start", node);
+        }
+    }
+
+    private static boolean usesBackend(Lab lab, String node, String esp) {
+        return esp.equals(lab.requireStatus(node).document().get("esp"));
+    }
+
+    private static void await(Lab lab, LabPath path) {
         Await.require(
                 TIMEOUT,
-                "the node agents did not restore their nftables rules before the timeout",
-                () ->
-                        TUNNEL_ENDS.stream()
-                                .map(end -> lab.netns(end).runOrThrow("nft", "list tables"))
-                                .allMatch(tables -> tables.contains("inet selvedge\n")));
-        Await.sleep(
-                Duration.ofSeconds(
-                        5)); // Let the node agents restore the other flushed tables before the next
-        // transfer starts.
-        return run;
+                "the status of the nodes does not show " + path,
+                () -> path.isEffective(lab));
     }
 
-    private static void signal(Lab lab, String signal) {
-        for (var end : TUNNEL_ENDS) {
-            ProcessRunner.runOrThrow(
-                    List.of("kill", signal, "" + lab.process(end).pid().orElseThrow()), "");
-        }
-    }
-
-    private static String daemon(Lab lab, String node) throws IOException {
-        return Files.readString(lab.files().resolve("nodes", node, "data/charon/charon.pid"))
-                .strip();
-    }
-
-    /** Runs a warm-up transfer, then runs and returns the measured transfer. */
-    private static Run run(Lab lab) throws IOException {
-        var _ = transfer(lab);
-        return transfer(lab);
-    }
-
-    private static Run transfer(Lab lab) throws IOException {
-        var daemon = new ProcessStats(Path.of("/proc", daemon(lab, "edge4")));
-        var before = daemon.cpuTime();
-
-        var transfer = Iperf.run(lab.netns("edge4-a"), lab.podAddress("cloud1-a"), "--time", "4");
-        return new Run(
-                transfer.bytesPerSecond(),
-                daemon.cpuTime().minus(before).toNanos() / transfer.bytes());
+    /**
+     * Makes a veth send single packets and merge received ones, as a network card does. By default,
+     * it passes a whole batch to its peer as one packet.
+     */
+    private static void splitBatches(Netns netns, String device) {
+        netns.runOrThrow(
+                "ethtool",
+                "-K",
+                device,
+                "tso",
+                "off",
+                "tx-udp-segmentation",
+                "off",
+                "tx-gso-list",
+                "off",
+                "gro",
+                "on");
     }
 }
