@@ -84,6 +84,7 @@ final class NftRules {
         rules.serviceChain();
         rules.deniedChain();
         FloodProtectionRules.addTo(table, fixed);
+        ControlPriorityRules.addTo(table, fixed);
         rules.overlay.addChainsTo(table);
         rules.baseChains();
         rules.authorizeChain();
@@ -109,6 +110,8 @@ final class NftRules {
                                     HostNetworkSettings.OVERLAY_MTU - 60));
         }
         forward.add("IP saddr . IP daddr @allowed_pairsN accept");
+        // The pairs contain only pod CIDRs, so most pod traffic does not pay for these rules.
+        forward.addAll(ControlPriorityRules.jumps(fixed));
         forward.add(CommunitySets.JUMP);
         forward.add("oifname != " + internalDevices + " IP saddr @own_podsN IP daddr @lanN accept");
         forward.add(
@@ -161,6 +164,7 @@ final class NftRules {
             output.addFirst(IkeRateLimit.ikeMatch("sport") + " jump ike_responses");
         }
         output.add("oifname \"lo\" accept");
+        output.addAll(ControlPriorityRules.jumps(fixed));
         output.add(END_TO_END);
         if (fixed.asymmetric()) {
             output.add(forwardedPackets() + " accept");

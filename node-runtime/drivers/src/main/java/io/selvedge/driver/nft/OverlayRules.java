@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 record OverlayRules(FixedRules fixed) {
     static final String SPOOFED = "counter name \"spoof_dropped\" drop";
     private static final String OUTER = "udp dport " + OVERLAY_PORT;
-    private static final String CONTROL = "ip saddr %s ip daddr %1$s".formatted(CONTROL_RANGE);
+    static final String CONTROL = "ip saddr %s ip daddr %1$s".formatted(CONTROL_RANGE);
 
     /** Matches probes between connectors, including those that verify that the host relays. */
     private static final String PROBE = CONTROL + " icmp type { echo-request, echo-reply }";

@@ -243,6 +243,58 @@ class FilterNetnsIT {
         assertThat(dropped("pair_dropped")).isPositive();
     }
 
+    @Test
+    void prioritizesOnlyControlTrafficBetweenNodes() throws IOException {
+        var plan = defaultResources();
+        plan.add(NftContract.member("a", Side.EDGES, "100.71.0.12/32"));
+        plan.add(NftContract.member("a", Side.EDGES, "100.71.0.13/32"));
+        applyPlan(plan);
+        node.ip("route add 100.71.0.13 via 100.71.0.12 dev ipsec0 onlink");
+        peer.ip("route add 100.71.0.13 via 100.71.0.11 dev ipsec0 onlink src 100.71.0.12");
+        var ike = "printf '\\0\\0\\0\\0IKE' >/dev/udp/%s/4520";
+        var esp = "printf '\\0\\0\\0\\1ESP' >/dev/udp/%s/4520";
+        var ping = "ping -c 1 -W 0.1 %s";
+        var gossip = "echo >/dev/udp/%s/7946";
+        var cluster = "timeout 0.2 bash -c ': </dev/tcp/%s/2551'";
+
+        for (var control : List.of(ike, ping, gossip, "echo >/dev/udp/%s/7948", cluster)) {
+            assertPriority(node, control.formatted("100.71.0.12"), true);
+            assertPriority(peer, control.formatted("100.71.0.13"), true);
+            assertPriority(pod, control.formatted("10.244.2.10"), false);
+        }
+        assertPriority(peer, ping.formatted("100.71.0.11"), true);
+        assertPriority(peer, cluster.formatted("100.71.0.11"), true);
+        assertPriority(node, esp.formatted("100.71.0.12"), false);
+        assertPriority(peer, esp.formatted("100.71.0.13"), false);
+        assertPriority(node, "timeout 0.2 bash -c ': </dev/tcp/100.71.0.12/2552'", false);
+    }
+
+    /** Asserts that a command makes the node send packets into the tunnel, with one priority. */
+    private void assertPriority(NetworkNamespace from, String command, boolean control) {
+        node.exec(
+                "nft -f -",
+                """
+                table ip sent
+                delete table ip sent
+                table ip sent {
+                  chain out {
+                    type filter hook postrouting priority 500
+                    oifname != "ipsec0" accept
+                    icmp type { redirect, destination-unreachable } accept
+                    meta priority 5e1e:0 counter accept comment "control"
+                    counter comment "other"
+                  }
+                }
+                """);
+        from.exec("bash", command + " || true");
+        assertThat(node.exec("nft list table ip sent").lines())
+                .as(command)
+                .filteredOn(line -> line.matches(".*counter packets [1-9].*"))
+                .singleElement()
+                .asString()
+                .contains(control ? "control" : "other");
+    }
+
     /**
      * Covers both address families, and the gossip and report ports, which only nodes can reach.
      */
