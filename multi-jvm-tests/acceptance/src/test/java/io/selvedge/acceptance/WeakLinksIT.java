@@ -11,6 +11,7 @@ import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.WeakLinksExample;
 import io.selvedge.lab.WeakLinksExample.Connection;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -143,22 +144,57 @@ class WeakLinksIT {
 
     @Test
     @Order(5)
-    void limitsUdpSenderThatExceedsCpu() throws IOException {
+    void udpSenderThatExceedsCpuChangesNothing() throws IOException {
         example.shape("none");
+        var before = awaitSettled();
+        long dropped = droppedByTunnelDevices();
+        var senders = List.of(flood("edge2-a", 52_000), flood("cloud1-a", 52_000));
+        try {
+            assertUnchanged(before, Duration.ofSeconds(30));
+            assertThat(droppedByTunnelDevices() - dropped).as("the overload").isGreaterThan(10_000);
+        } finally {
+            senders.forEach(Process::destroy);
+        }
+    }
+
+    private long droppedByTunnelDevices() {
+        return fabric.run("edge1", "sh", "-c", "cat /sys/class/net/ipsec?/statistics/tx_dropped")
+                .lines()
+                .mapToLong(Long::parseLong)
+                .sum();
+    }
+
+    /** Sends datagrams of 1,300 bytes, in system calls of the given size (UDP_SEGMENT). */
+    private Process flood(String pod, int bytes) throws IOException {
+        var target = "UDP-SENDTO:%s:9999,setsockopt-int=17:103:1300".formatted(lab.podAddress(pod));
+        return lab.netns("edge1-b")
+                .start(
+                        lab.files().resolve("flood.log"),
+                        "socat",
+                        "-u",
+                        "-b",
+                        "" + bytes,
+                        "/dev/zero",
+                        target);
+    }
+
+    @Test
+    @Order(7)
+    void limitsUdpSenderThatOverloadsLibipsec() throws IOException {
+        lab.healAll();
+        var config = lab.files().resolve("nodes/edge1/node.conf");
+        Files.writeString(
+                config, Files.readString(config).replace("backend = auto", "backend = libipsec"));
+        lab.process("edge1").kill();
+        lab.process("edge1").start();
+        await(
+                "libipsec",
+                () -> {
+                    var status = lab.status("edge1");
+                    return status != null && "libipsec".equals(status.document().get("esp"));
+                });
         awaitSettled();
-        var flood =
-                "UDP-SENDTO:%s:9999,setsockopt-int=17:103:1300"
-                        .formatted(lab.podAddress("edge2-a")); // UDP_SEGMENT
-        var sender =
-                lab.netns("edge1-b")
-                        .start(
-                                lab.files().resolve("flood.log"),
-                                "socat",
-                                "-u",
-                                "-b",
-                                "5200",
-                                "/dev/zero",
-                                flood);
+        var sender = flood("edge2-a", 5_200);
         try {
             await(
                     "the limit",
