@@ -75,8 +75,11 @@ final class LabNetwork {
         return List.of("link set %s master lan".formatted(port), "link set %s up".formatted(port));
     }
 
+    /**
+     * Without the limit, the second end would pass a batch of packets as one, unlike a real link.
+     */
     private String vethCommand(String one, String oneEnd, String two, String twoEnd) {
-        return "link add %s netns %s type veth peer name %s netns %s"
+        return "link add %s netns %s type veth peer name %s gso_max_segs 1 netns %s"
                 .formatted(oneEnd, paths.netns(one).name(), twoEnd, paths.netns(two).name());
     }
 

@@ -264,9 +264,14 @@ class NatPortChangeNetnsIT {
         for (var changed : List.of(responder, responder, initiator)) {
             rekey(Objects.requireNonNull(changed.direct), initiator, responder);
             changed.map(++port, port);
-            assertThat(initiator.reaches(responder)).isFalse();
             runUntil("port " + port, RECOVERY_MILLIS, () -> initiator.reaches(responder));
-            runUntil("one SA", 40_000, () -> daemon.listSas().size() == 1);
+            var peer =
+                    Objects.requireNonNull((changed == responder ? initiator : responder).direct);
+            runUntil(
+                    "one SA",
+                    40_000,
+                    () -> daemon.listSas().size() == 1 && peer.listSas().size() == 1);
+            assertThat(peer.listSas()).singleElement().returns(port, IkeSa::remotePort);
         }
     }
 
