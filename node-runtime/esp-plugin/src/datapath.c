@@ -60,6 +60,14 @@ static enum drop encrypt_next(struct datapath *path, struct sa *sa, struct segme
     return drop;
 }
 
+// If a peer's outer address is routed to the device, each encrypted packet returns. It would
+// circulate forever, and multiply as it grows into fragments.
+static bool has_looped(const struct sa *sa, const struct ip_packet *packet) {
+    const struct endpoint *own = &sa->config.id.local;
+    return address_equals(&packet->source, &own->address) &&
+           ip_udp_source_port(packet) == own->port;
+}
+
 size_t datapath_encrypt(struct datapath *path, uint8_t *frame, size_t length, bool control,
                         uint64_t now) {
     struct segmenter segmenter;
@@ -68,10 +76,14 @@ size_t datapath_encrypt(struct datapath *path, uint8_t *frame, size_t length, bo
         return 1;
     }
     struct sa *sa = sad_select(&path->sad, &segmenter.packet);
+    if (!sa || has_looped(sa, &segmenter.packet)) {
+        path->drops[sa ? DROP_LOOPED : DROP_NO_SA]++;
+        return 1;
+    }
     enum drop drop;
     size_t count = 0;
     do {
-        drop = sa ? encrypt_next(path, sa, &segmenter, control, now) : DROP_NO_SA;
+        drop = encrypt_next(path, sa, &segmenter, control, now);
         count++;
     } while (drop == DROP_NONE && segmenter_peek(&segmenter) > 0);
     if (drop != DROP_NONE) {

@@ -13,6 +13,7 @@ enum drop {
     DROP_SELECTOR,       // authentic, but with addresses outside the SA's traffic selectors
     DROP_DUMMY,          // sent only to be discarded (RFC 4303, 2.6)
     DROP_NO_SA,          // outbound, and outside the traffic selectors of all SAs
+    DROP_LOOPED,         // outbound, but sent by this daemon: a peer's address is routed to it
     DROP_EXPIRED,        // for an SA that has no lifetime or sequence numbers left
     DROP_IKE_QUEUE,      // an IKE message for which the daemon's queue has no room
     DROP_OUTPUT,         // refused by OpenSSL or the kernel, usually because a queue is full

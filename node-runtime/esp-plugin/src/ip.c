@@ -10,6 +10,8 @@
 
 enum { IPV4_LENGTH = 2, IPV4_PROTOCOL = 9, IPV4_CHECKSUM = 10, IPV4_ADDRESSES = 12 };
 enum { IPV6_LENGTH = 4, IPV6_PROTOCOL = 6, IPV6_ADDRESSES = 8 };
+enum { IPV4_FRAGMENT = 6, IPV4_OFFSET_MASK = 0x1fff };
+enum { IPV6_FRAGMENT_HEADER_LENGTH = 8, IPV6_OFFSET_MASK = 0xfff8 };
 
 struct address address_load(const void *bytes, bool v6) {
     const uint8_t *at = bytes;
@@ -65,6 +67,20 @@ bool ip_parse(uint8_t *data, size_t available, struct ip_packet *packet) {
     packet->data = data;
     return packet->header_length >= IPV4_HEADER_LENGTH && packet->header_length <= packet->length &&
            packet->length <= available && packet->length <= IP_MAX_LENGTH;
+}
+
+uint16_t ip_udp_source_port(const struct ip_packet *packet) {
+    size_t at = packet->header_length;
+    uint8_t protocol = packet->protocol;
+    bool first = packet->source.v6 || !(load16(packet->data + IPV4_FRAGMENT) & IPV4_OFFSET_MASK);
+    if (packet->source.v6 && protocol == IPPROTO_FRAGMENT &&
+        at + IPV6_FRAGMENT_HEADER_LENGTH <= packet->length) {
+        protocol = packet->data[at];
+        first = !(load16(packet->data + at + 2) & IPV6_OFFSET_MASK);
+        at += IPV6_FRAGMENT_HEADER_LENGTH;
+    }
+    return first && protocol == IPPROTO_UDP && at + 2 <= packet->length ? load16(packet->data + at)
+                                                                        : 0;
 }
 
 void ip_update_header(const struct ip_packet *packet) {

@@ -60,6 +60,9 @@ int prefix_match(const struct prefix *prefixes, size_t count, const struct addre
 // Parses untrusted data. Bytes after the length that the header states are ignored.
 bool ip_parse(uint8_t *data, size_t available, struct ip_packet *packet);
 
+// Returns the source port of a UDP datagram or of its first fragment, or else 0.
+uint16_t ip_udp_source_port(const struct ip_packet *packet);
+
 // Writes the packet's length into its header, and updates the IPv4 header checksum.
 void ip_update_header(const struct ip_packet *packet);
 

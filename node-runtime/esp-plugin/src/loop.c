@@ -47,6 +47,7 @@ static const char *const drop_names[DROP_REASONS] = {
     [DROP_SELECTOR] = "outside-selectors",
     [DROP_DUMMY] = "dummy",
     [DROP_NO_SA] = "no-sa",
+    [DROP_LOOPED] = "routing-loop",
     [DROP_EXPIRED] = "expired",
     [DROP_IKE_QUEUE] = "ike-queue-full",
     [DROP_OUTPUT] = "output-failed",

@@ -391,6 +391,40 @@ static void completes_partial_checksums(void) {
     assert(!segmenter_init(&segmenter, memcpy(frame, &offload, sizeof offload), 10 + length));
 }
 
+// The peer's outer address is in a remote selector, so the host routes ESP back into the device.
+static void drops_its_own_datagrams(void) {
+    static const struct {
+        const char *local, *packet;
+        bool looped;
+    } cases[] = {
+#define V4(fragment, protocol) "450000200000" fragment "40" protocol "00000a0001010a000201"
+#define V6(length, next)                                                                           \
+    "60000000" length next "40fd000001000000000000000000000001fd000002000000000000000000000001"
+#define UDP "11941194000c000001020304"
+        {"10.0.1.1", V4("4000", "11") UDP, true},
+        {"10.0.1.1", V4("2000", "11") UDP, true},  // the first fragment
+        {"10.0.1.1", V4("00af", "11") UDP, false}, // a later fragment, which has no ports
+        {"10.0.1.1", V4("4000", "06") UDP, false},
+        {"10.0.1.1", V4("4000", "11") "11951194000c000001020304", false},
+        {"10.0.1.2", V4("4000", "11") UDP, false},
+        {"fd00:1::1", V6("000c", "11") UDP, true},
+        {"fd00:1::1", V6("0014", "2c") "1100000100000001" UDP, true},
+        {"fd00:1::1", V6("0014", "2c") "1100054800000001" UDP, false},
+        {"fd00:1::1", V6("0009", "2c") "110000010000000111", false},
+        {"fd00:1::1", V6("0001", "2c") "11", false},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        reset();
+        struct sa_config config = tunnel(false, SPI);
+        config.id.local.address = address(cases[i].local);
+        add(config);
+        struct buffer *frame = from_hex(&expected[0], FRAME_HEADER_LENGTH, cases[i].packet);
+        transmit(frame->data, frame->length, false);
+        datapath_flush(&path);
+        assert(path.drops[DROP_LOOPED] == cases[i].looped && sent_count == !cases[i].looped);
+    }
+}
+
 #define RUN(test) (reset(), test(), puts("passed: " #test))
 
 int main(void) {
@@ -409,5 +443,6 @@ int main(void) {
     RUN(segments_and_coalesces);
     RUN(coalescing_changes_no_packet);
     RUN(completes_partial_checksums);
+    RUN(drops_its_own_datagrams);
     sad_clear(&path.sad);
 }

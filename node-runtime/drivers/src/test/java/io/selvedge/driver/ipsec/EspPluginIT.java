@@ -167,6 +167,21 @@ class EspPluginIT {
                         .contains("packets dropped since the start: unknown-spi=1"));
     }
 
+    /** The responder's new route captures its own IKE response, because of the outer addresses. */
+    @Test
+    void dropsItsOwnPacketsInsteadOfEncryptingThemForever() throws IOException {
+        left.shell("ip route add 10.50.2.1 via 10.9.0.2 src 10.50.1.1");
+        right.shell("ip route add 10.50.1.1 via 10.9.0.1");
+        right.load("%any");
+        left.load("10.50.2.1");
+
+        left.call("initiate", ViciMessage.builder().put("child", "test").put("timeout", "-1"));
+
+        eventually(() ->
+                assertThat(Files.readString(right.charon.settings().log()))
+                        .contains("routing-loop="));
+    }
+
     /** A suspended daemon is a daemon without CPU time, whose queues fill up. */
     @ParameterizedTest
     @CsvSource({"1, 10.50.2.1:9", "2, 10.9.0.2:4500"})
