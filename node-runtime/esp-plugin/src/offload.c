@@ -83,7 +83,8 @@ bool segmenter_init(struct segmenter *segmenter, uint8_t *frame, size_t length) 
     segmenter->offset = segmenter->headers_length;
     segmenter->transport = transport;
     segmenter->segment_size = header.gso_size;
-    return segmenter->headers_length > 0 && segmenter->segment_size > 0;
+    return segmenter->headers_length > 0 && packet->length - segmenter->headers_length <=
+                                                FRAME_MAX_SEGMENTS * segmenter->segment_size;
 }
 
 size_t segmenter_peek(const struct segmenter *segmenter) {

@@ -19,6 +19,10 @@ enum { FRAME_MAX_LENGTH = FRAME_HEADER_LENGTH + IP_MAX_LENGTH };
 // The most segments that all supported kernels accept in one UDP packet.
 enum { MAX_SEGMENTS = 64 };
 
+// The most segments in a frame from the device, which bounds the time that a frame takes. TCP
+// stays below it with segments of 32 bytes, but a pod with a raw socket can ask for 1 byte.
+enum { FRAME_MAX_SEGMENTS = 2048 };
+
 // Splits a frame into packets with complete checksums.
 struct segmenter {
     struct ip_packet packet;

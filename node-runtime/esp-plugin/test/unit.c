@@ -425,6 +425,20 @@ static void drops_its_own_datagrams(void) {
     }
 }
 
+static void bounds_the_segments_of_a_frame(void) {
+    add(tunnel(false, SPI));
+    static uint8_t frame[FRAME_MAX_LENGTH];
+    struct virtio_net_hdr offload = {.gso_type = VIRTIO_NET_HDR_GSO_TCPV4, .gso_size = 2};
+    memcpy(frame, &offload, sizeof offload);
+    for (size_t extra = 0; extra <= 1; extra++) {
+        size_t payload = 2 * FRAME_MAX_SEGMENTS + extra;
+        size_t length = segment(frame + sizeof offload, false, IPPROTO_TCP, 0, 0, payload);
+        transmit(frame, sizeof offload + length, false);
+        datapath_flush(&path);
+        assert(sent_count == FRAME_MAX_SEGMENTS && path.drops[DROP_MALFORMED] == extra);
+    }
+}
+
 #define RUN(test) (reset(), test(), puts("passed: " #test))
 
 int main(void) {
@@ -444,5 +458,6 @@ int main(void) {
     RUN(coalescing_changes_no_packet);
     RUN(completes_partial_checksums);
     RUN(drops_its_own_datagrams);
+    RUN(bounds_the_segments_of_a_frame);
     sad_clear(&path.sad);
 }
