@@ -85,12 +85,14 @@ static status_t update_sa(kernel_ipsec_t *this, kernel_ipsec_sa_id_t *id,
                           kernel_ipsec_update_sa_t *data) {
     struct sad *sad = loop_lock();
     struct sa *sa = find_sa(sad, id);
+    status_t status = NOT_FOUND;
     if (sa) {
         struct sa_id moved = id_of(sa->config.id.inbound, id->spi, data->new_src, data->new_dst);
-        sad_move(sad, sa, &moved.local, &moved.remote);
+        // Only NOT_SUPPORTED makes the daemon keep the old endpoints, and rekey instead.
+        status = sad_move(sad, sa, &moved.local, &moved.remote) ? SUCCESS : NOT_SUPPORTED;
     }
     loop_unlock();
-    return sa ? SUCCESS : NOT_FOUND;
+    return status;
 }
 
 static status_t query_sa(kernel_ipsec_t *this, kernel_ipsec_sa_id_t *id,

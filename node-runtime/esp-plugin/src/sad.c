@@ -131,12 +131,17 @@ bool sad_add(struct sad *sad, const struct sa_config *config, const uint8_t *key
     return true;
 }
 
-void sad_move(struct sad *sad, struct sa *sa, const struct endpoint *local,
+bool sad_move(struct sad *sad, struct sa *sa, const struct endpoint *local,
               const struct endpoint *remote) {
+    struct sa_id id = {sa->config.id.inbound, sa->config.id.spi, *local, *remote};
+    struct sa *existing = sad_find(sad, &id);
+    if (existing && existing != sa) {
+        return false;
+    }
     table_remove(&sad->sas, &sa->entry);
-    sa->config.id.local = *local;
-    sa->config.id.remote = *remote;
-    table_insert(&sad->sas, &sa->entry, hash_id(sad, &sa->config.id));
+    sa->config.id = id;
+    table_insert(&sad->sas, &sa->entry, hash_id(sad, &id));
+    return true;
 }
 
 void sad_remove(struct sad *sad, struct sa *sa) {

@@ -439,6 +439,15 @@ static void bounds_the_segments_of_a_frame(void) {
     }
 }
 
+static void keeps_outbound_sas_distinct(void) {
+    struct sa *victim = add_route(1, "10.0.1.0", 24, address("10.0.2.0"), 24);
+    struct sa *other = add_route(2, "10.0.1.0", 24, address("10.0.3.0"), 24);
+    struct sa_id taken = victim->config.id, own = other->config.id;
+    assert(!sad_move(&path.sad, other, &taken.local, &taken.remote));
+    assert(sad_find(&path.sad, &taken) == victim && sad_find(&path.sad, &own) == other);
+    assert(sad_move(&path.sad, other, &own.local, &own.remote));
+}
+
 #define RUN(test) (reset(), test(), puts("passed: " #test))
 
 int main(void) {
@@ -459,5 +468,6 @@ int main(void) {
     RUN(completes_partial_checksums);
     RUN(drops_its_own_datagrams);
     RUN(bounds_the_segments_of_a_frame);
+    RUN(keeps_outbound_sas_distinct);
     sad_clear(&path.sad);
 }
