@@ -197,19 +197,38 @@ kernel_ipsec_t *ipsec_create(void) {
     return &ipsec;
 }
 
-// Both events only queue a job in the daemon.
-void ipsec_sa_expired(const struct sa *sa) {
-    const struct sa_id *id = &sa->config.id;
+// The daemon logs both events in the thread that raises them, so the loop must defer them.
+struct expiry {
+    struct sa_id id;
+    bool hard;
+};
+
+static job_requeue_t raise_expiry(void *data) {
+    const struct expiry *expiry = data;
+    const struct sa_id *id = &expiry->id;
     host_t *destination = host_from_endpoint(id->inbound ? &id->local : &id->remote);
-    charon->kernel->expire(charon->kernel, IPPROTO_ESP, htonl(id->spi), destination,
-                           sa->state == SA_HARD_EXPIRED);
+    charon->kernel->expire(charon->kernel, IPPROTO_ESP, htonl(id->spi), destination, expiry->hard);
     destination->destroy(destination);
+    return JOB_REQUEUE_NONE;
 }
 
-void ipsec_peer_moved(const struct sa *sa, const struct endpoint *endpoint) {
-    host_t *local = host_from_endpoint(&sa->config.id.local);
-    host_t *remote = host_from_endpoint(endpoint);
-    charon->kernel->mapping(charon->kernel, IPPROTO_ESP, htonl(sa->config.id.spi), local, remote);
+void ipsec_sa_expired(const struct sa *sa) {
+    struct expiry expiry = {sa->config.id, sa->state == SA_HARD_EXPIRED};
+    defer(raise_expiry, &expiry, sizeof expiry);
+}
+
+static job_requeue_t raise_move(void *data) {
+    const struct sa_id *moved = data;
+    host_t *local = host_from_endpoint(&moved->local);
+    host_t *remote = host_from_endpoint(&moved->remote);
+    charon->kernel->mapping(charon->kernel, IPPROTO_ESP, htonl(moved->spi), local, remote);
     local->destroy(local);
     remote->destroy(remote);
+    return JOB_REQUEUE_NONE;
+}
+
+void ipsec_peer_moved(const struct sa *sa, const struct endpoint *remote) {
+    struct sa_id moved = sa->config.id;
+    moved.remote = *remote;
+    defer(raise_move, &moved, sizeof moved);
 }

@@ -4,8 +4,6 @@
 // The entry point. README.md lists the settings.
 #include "plugin.h"
 
-#include <processing/jobs/callback_job.h>
-
 #define NAME "selvedge-esp"
 #define SETTING(key) "%s.plugins." NAME "." key
 
@@ -22,17 +20,24 @@ host_t *host_from_endpoint(const struct endpoint *endpoint) {
     return host_create_from_sockaddr((sockaddr_t *)&address);
 }
 
+void defer(callback_job_cb_t function, const void *data, size_t size) {
+    void *copy = malloc(size);
+    if (copy) {
+        callback_job_t *job = callback_job_create(function, memcpy(copy, data, size), free, NULL);
+        lib->processor->queue_job(lib->processor, &job->job);
+    } else {
+        function((void *)data);
+    }
+}
+
 static job_requeue_t write_log(void *message) {
     DBG1(DBG_ESP, NAME ": %s", (const char *)message);
     return JOB_REQUEUE_NONE;
 }
 
-// Writing the log can wait for a disk, so the loop leaves it to another thread.
 static void report(const char *message) {
-    char *copy = in_loop ? strdup(message) : NULL;
-    if (copy) {
-        lib->processor->queue_job(lib->processor,
-                                  (job_t *)callback_job_create(write_log, copy, free, NULL));
+    if (in_loop) {
+        defer(write_log, message, strlen(message) + 1);
     } else {
         write_log((void *)message);
     }

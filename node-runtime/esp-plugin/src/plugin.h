@@ -5,12 +5,17 @@
 #pragma once
 
 #include <daemon.h>
+#include <processing/jobs/callback_job.h>
 
 #include "loop.h"
 
 // plugin.c
 struct endpoint endpoint_from_host(host_t *host);
 host_t *host_from_endpoint(const struct endpoint *endpoint);
+
+// Calls a function with a copy of the data in another thread. The loop needs it for everything that
+// writes the log, which can wait for a disk.
+void defer(callback_job_cb_t function, const void *data, size_t size);
 
 // kernel_ipsec.c: SAs. Besides the constructor, these are the callbacks of the loop.
 kernel_ipsec_t *ipsec_create(void);
