@@ -63,7 +63,37 @@ static void record_batch(const struct batch *batch) {
     batch_count++;
 }
 
+static uint16_t plain_sum(uint32_t sum, const uint8_t *data, size_t length) {
+    for (size_t i = 0; i < length; i++) {
+        sum += i % 2 ? data[i] : data[i] * 256u;
+        sum = (sum & 0xffff) + (sum >> 16);
+    }
+    return (uint16_t)sum;
+}
+
+// Asserts what the kernel needs in a joined frame. The segmenter would overwrite or ignore it.
+static void check_joined(const uint8_t *frame, size_t length) {
+    struct virtio_net_hdr offload;
+    memcpy(&offload, frame, sizeof offload);
+    const uint8_t *ip = frame + sizeof offload;
+    bool v6 = ip[0] >> 4 == 6, tcp = ip[v6 ? 6 : 9] == IPPROTO_TCP;
+    size_t header = v6 ? 40 : 20, transport_length = length - sizeof offload - header;
+    uint32_t rest = ip[v6 ? 6 : 9] + (uint32_t)transport_length;
+    assert(offload.flags == VIRTIO_NET_HDR_F_NEEDS_CSUM);
+    assert(offload.gso_type == (!tcp ? VIRTIO_NET_HDR_GSO_UDP_L4
+                                : v6 ? VIRTIO_NET_HDR_GSO_TCPV6
+                                     : VIRTIO_NET_HDR_GSO_TCPV4));
+    assert(offload.csum_start == header && offload.csum_offset == (tcp ? 16 : 6));
+    assert(load16(ip + header + offload.csum_offset) ==
+           plain_sum(rest, ip + (v6 ? 8 : 12), v6 ? 32 : 8));
+    assert(v6 || plain_sum(0, ip, 20) == 0xffff);
+    assert(tcp || load16(ip + header + 4) == transport_length);
+}
+
 static void record_frame(uint8_t *frame, size_t length, size_t packets) {
+    if (packets > 1) {
+        check_joined(frame, length);
+    }
     record(delivered, &delivered_count, frame, length);
 }
 
@@ -139,14 +169,6 @@ static struct buffer *seal(uint32_t sequence, const uint8_t *plaintext, size_t l
     EVP_CIPHER_CTX_free(cipher);
     out.length = length + 32;
     return &out;
-}
-
-static uint16_t plain_sum(uint32_t sum, const uint8_t *data, size_t length) {
-    for (size_t i = 0; i < length; i++) {
-        sum += i % 2 ? data[i] : data[i] * 256u;
-        sum = (sum & 0xffff) + (sum >> 16);
-    }
-    return (uint16_t)sum;
 }
 
 // Sets the lengths and checksums of a TCP or UDP packet without IP options, independently of ip.c.
