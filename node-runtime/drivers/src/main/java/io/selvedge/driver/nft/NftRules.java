@@ -12,6 +12,8 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
+import java.util.StringJoiner;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -358,12 +360,19 @@ final class NftRules {
      * the input device.
      */
     private void antiSpoofChains() {
-        var lines =
-                new ArrayList<>(
-                        rulePerDevice("iifname", fixed.tunnelDevices(), "goto from_tunnel"));
+        var chains = new TreeMap<String, String>();
+        fixed.localDevices().forEach(each -> chains.put(each, "from_local"));
+        fixed.tunnelDevices().forEach(each -> chains.put(each, "from_tunnel"));
+        chains.replace(HostNetworkSettings.RELAY_DEVICE, "from_relay");
+        var lines = new ArrayList<String>();
+        if (!chains.isEmpty()) {
+            var map = new StringJoiner(", ", "iifname vmap { ", " }");
+            chains.forEach(
+                    (name, chain) -> map.add("\"%s\" : goto %s".formatted(device(name), chain)));
+            lines.add(map.toString());
+        }
         lines.addAll(overlay.fromOverlay());
         lines.addAll(fastPathRules("", "daddr", "saddr"));
-        lines.addAll(rulePerDevice("iifname", fixed.localDevices(), "goto from_local"));
         lines.add("iifname \"lo\" accept");
         lines.add("jump underlay");
         lines.add("IP saddr @cloud_podsN IP daddr @open_edgesN fib saddr . iif oif exists accept");
@@ -371,9 +380,6 @@ final class NftRules {
         lines.addAll(overlay.fromCloud());
         matchProtected("counter name \"spoof_dropped\" drop", lines);
         var tunnelled = new ArrayList<>(List.of("IP saddr @own_podsN " + OverlayRules.SPOOFED));
-        tunnelled.add(
-                "iifname \"%s\" IP saddr @end_to_endN %s"
-                        .formatted(HostNetworkSettings.RELAY_DEVICE, OverlayRules.SPOOFED));
         tunnelled.addAll(overlay.fromTunnel());
         if (fixed.asymmetric()) {
             tunnelled.add(forwardedPackets() + " notrack");
@@ -387,6 +393,8 @@ final class NftRules {
                                             .formatted(device(device))));
         }
         table.chain("from_tunnel", tunnelled);
+        table.chain(
+                "from_relay", "IP saddr @end_to_endN " + OverlayRules.SPOOFED, "goto from_tunnel");
         var locals = new ArrayList<String>();
         locals.add("IP saddr @own_podsN accept");
         for (var set : PROTECTED) {
@@ -405,16 +413,22 @@ final class NftRules {
         var lines = fastPathRules("", "daddr");
         lines.add("IP daddr @servicesN oifname != \"lo\" counter name \"service_dropped\" drop");
         lines.addAll(rulePerDevice("oifname", fixed.localDevices(), "accept"));
+        var markAndAccept = "meta mark set meta mark | %s accept".formatted(TUNNEL_MARK);
         if (HAS_XFRM) {
+            // These devices pass most of an edge's traffic, which needs no further check.
+            var toEdges = new TreeSet<>(fixed.tunnelDevices());
+            toEdges.retainAll(
+                    List.of(
+                            HostNetworkSettings.DIRECT_DEVICE,
+                            HostNetworkSettings.END_TO_END_DEVICE));
+            lines.addAll(rulePerDevice("oifname", toEdges, markAndAccept));
             lines.add("meta mark & %s != 0 rt ipsec exists accept".formatted(TUNNEL_MARK));
         }
         lines.add(
                 "oifname \"%s\" IP daddr @end_to_endN drop"
                         .formatted(HostNetworkSettings.RELAY_DEVICE));
         if (HAS_XFRM) {
-            lines.add(
-                    "oifname %s meta mark set meta mark | %s accept"
-                            .formatted(names(fixed.tunnelDevices()), TUNNEL_MARK));
+            lines.add("oifname %s %s".formatted(names(fixed.tunnelDevices()), markAndAccept));
         }
         lines.addAll(overlay.toOverlay());
         lines.add("oifname " + internalDevices + " accept");
